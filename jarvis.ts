@@ -33,7 +33,7 @@ import { openEnvironments, scheduleEnvironments } from './lib/startup/wiring/env
 import { watchFailedJobs } from './lib/startup/wiring/failed-jobs.ts'
 import { watchForIncidents } from './lib/startup/wiring/incidents.ts'
 import { openJobs, recoverJobs } from './lib/startup/wiring/jobs.ts'
-import { configuredMachines, type Machines, openSsh } from './lib/startup/wiring/machines.ts'
+import { configuredMachines, openSsh, type WiredMachines } from './lib/startup/wiring/machines.ts'
 import { openModels, scheduleModelQuestion } from './lib/startup/wiring/models.ts'
 import { openPresence } from './lib/startup/wiring/presence.ts'
 import { openProjects, scheduleProjects } from './lib/startup/wiring/projects.ts'
@@ -52,14 +52,14 @@ import { createEnvironmentFiles } from './lib/workspaces/environments/files/envi
 import { addShipped } from './lib/workspaces/environments/files/folder.ts'
 import { createMailHtml } from './routes/alerts/mail.ts'
 import { createRules } from './routes/chat/rule-answers.ts'
-import type { Env } from './routes/context.ts'
+import type { HttpEnv } from './routes/context.ts'
 import { createGateway } from './routes/environments/gateway/gateway.ts'
 import { listen } from './routes/http/listen.ts'
 import { networkHost, networkUrl } from './routes/http/public-url.ts'
 import { createLocal, isLocal } from './routes/local/control-api.ts'
 import { reportScans } from './routes/report/projects.ts'
 import { scheduleReports } from './routes/report/schedule.ts'
-import { createWebsite, type Surroundings } from './routes/website.ts'
+import { createWebsite, type WebsiteExtras } from './routes/website.ts'
 import { wordsOf } from './views/panels/event-sentences.ts'
 
 export type StartOptions = {
@@ -81,7 +81,7 @@ export type Jarvis = {
   networkUrl: string | undefined
   /** The SHA-256 fingerprint of its own certificate, of which browsers warn. */
   fingerprint: string | undefined
-  fetch: (request: Request, env?: Env['Bindings']) => Response | Promise<Response>
+  fetch: (request: Request, env?: HttpEnv['Bindings']) => Response | Promise<Response>
   /** The one-time code of a server without an account. */
   welcomeCode: string | undefined
   /** A read-only token; only demo mode gives one away. */
@@ -157,7 +157,7 @@ export const startJarvis = async (options: StartOptions): Promise<Jarvis> => {
 
 type Options = Omit<StartOptions, 'reload' | 'onFatal'> & { clock: Clock }
 
-const startOnce = async (options: Options, onStop: OnStop, restart: Surroundings['restart']) => {
+const startOnce = async (options: Options, onStop: OnStop, restart: WebsiteExtras['restart']) => {
   const storage = await openStorage(options, onStop)
   const { config, clock, log } = options
   // Before an owner makes the folder for a first file, which would then stay without them.
@@ -200,7 +200,7 @@ export const openStorage = async (options: Options, onStop: OnStop) => {
 export type Storage = Awaited<ReturnType<typeof openStorage>>
 
 /** Connects to Proxmox and SSH; polling starts with `cluster.start()`. */
-export const connectCluster = (storage: Storage, machines: Machines, onStop: OnStop) => {
+export const connectCluster = (storage: Storage, machines: WiredMachines, onStop: OnStop) => {
   const reached = { ...storage, machines, ...openSsh(storage, machines, onStop) }
   const polled = { ...reached, ...openSites(reached, onStop) }
   const checked = {
@@ -262,7 +262,7 @@ export const createServices = (connected: Connected, onStop: OnStop): Services =
 export type { Services }
 
 /** Listens on the port and on the control socket, then starts polling and the periodic tasks. */
-export const serve = async (services: Services, around: Surroundings, onStop: OnStop) => {
+export const serve = async (services: Services, around: WebsiteExtras, onStop: OnStop) => {
   const { config, clock, log, bus, certificates, cluster, tools, chat } = services
   let server: Awaited<ReturnType<typeof listen>> | undefined
   // Registered first, so that the port is closed after the streams.

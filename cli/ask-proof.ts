@@ -1,5 +1,5 @@
 /** Asks for the password of an existing account, which vouches for what a command does. */
-import type { Proof } from '../lib/startup/setup/admin.ts'
+import type { PasswordProof } from '../lib/startup/setup/admin.ts'
 import { withAdmin } from './admin.ts'
 import { type Args, type Option, textOf } from './command.ts'
 import type { Io } from './io.ts'
@@ -20,7 +20,7 @@ export const askProof = async (
   io: Io,
   names: readonly string[],
   usual?: string,
-): Promise<Proof | undefined> => {
+): Promise<PasswordProof | undefined> => {
   if (names.length === 0 || !io.isTTY) return undefined
   const name =
     textOf(args, 'account') ??

@@ -6,11 +6,11 @@ import { createOwnRunbooks } from '../lib/assistant/runbooks/own-runbooks.ts'
 import type { Config } from '../lib/base/config/config.ts'
 import { clean } from '../lib/base/log.ts'
 import type { Mistake } from '../lib/base/yaml/parse-yaml.ts'
-import { type Finding, warn } from '../lib/startup/setup/doctor/finding.ts'
+import { type DoctorFinding, warn } from '../lib/startup/setup/doctor/finding.ts'
 import { createEnvironmentFiles } from '../lib/workspaces/environments/files/environment-files.ts'
 import { callServer } from './socket.ts'
 
-export const checkFiles = async (config: Config): Promise<Finding[]> => {
+export const checkFiles = async (config: Config): Promise<DoctorFinding[]> => {
   const { data } = config
   const own = createOwnRunbooks(join(data, 'runbooks')).all()
   // Listing a folder that does not exist would make it.
@@ -27,7 +27,7 @@ export const checkFiles = async (config: Config): Promise<Finding[]> => {
   ]
 }
 
-const firstMistake = (kind: string, file: { name: string; mistakes: Mistake[] }): Finding[] =>
+const firstMistake = (kind: string, file: { name: string; mistakes: Mistake[] }): DoctorFinding[] =>
   file.mistakes.slice(0, 1).map(({ line, path, text }) => ({
     ...warn(kind, clean(`${file.name}: ${line ? `line ${line}: ` : ''}${path}: ${text}`)),
     isPrivate: true,

@@ -7,29 +7,29 @@ import { createServer, type Server } from 'node:http'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { getRequestListener } from '@hono/node-server'
-import type { Env } from '../routes/context.ts'
+import type { HttpEnv } from '../routes/context.ts'
 import { pointerFile, socketPath } from './control-path.ts'
 
 // bind(2) allows 107 bytes on Linux and 103 on macOS.
 const MAX_PATH_BYTES = 100
 const TEMPORARY = 'jarvis-control-'
 
-export type Control = { path: string; close(): Promise<void> }
+export type ControlSocket = { path: string; close(): Promise<void> }
 export type ControlOptions = {
   data: string
-  fetch: (request: Request, env: Env['Bindings']) => Response | Promise<Response>
+  fetch: (request: Request, env: HttpEnv['Bindings']) => Response | Promise<Response>
 }
 
 /**
  * Starts listening. The caller holds the lock of the data folder, so an existing socket is stale.
  * The umask is narrowed while the socket is created, so it is never readable by others.
  */
-export const listenControl = async ({ data, fetch }: ControlOptions): Promise<Control> => {
+export const listenControl = async ({ data, fetch }: ControlOptions): Promise<ControlSocket> => {
   removeStale(data)
   const path = choosePath(data)
   const server = createServer(
     getRequestListener(
-      (request, env) => fetch(request, { ...env, local: true } as Env['Bindings']),
+      (request, env) => fetch(request, { ...env, local: true } as HttpEnv['Bindings']),
       {
         hostname: 'localhost',
       },

@@ -1,7 +1,7 @@
 /** What commands use of the process: streams, environment, clock, signals. Tests pass their own. */
 
 import type { Clock } from '../lib/base/clock.ts'
-import type { Environment } from '../lib/base/config/config.ts'
+import type { ProcessVariables } from '../lib/base/config/config.ts'
 import type { Cost } from '../lib/safety/accounts/password.ts'
 
 export type Io = {
@@ -25,7 +25,7 @@ export type Io = {
   /** Reads a line with history; undefined after Ctrl-D. */
   nextLine(prompt: string): Promise<string | undefined>
   askHidden(question: string): Promise<string>
-  env: Environment
+  env: ProcessVariables
   cwd: string
   /** The folder of the program. */
   root: string

@@ -9,8 +9,8 @@ import { backupServerName } from '../lib/base/config/schema.ts'
 import { AppError } from '../lib/base/errors.ts'
 import { clean } from '../lib/base/log.ts'
 import { isTokenId } from '../lib/base/token-id.ts'
-import { SHOW_FINGERPRINT, type Target } from '../lib/cluster/pbs/client.ts'
-import { type Role, roles } from '../lib/cluster/pbs/rights.ts'
+import { type PbsTarget, SHOW_FINGERPRINT } from '../lib/cluster/pbs/client.ts'
+import { type PbsRole, roles } from '../lib/cluster/pbs/rights.ts'
 import { formatPlace, learnCertificate } from '../lib/cluster/proxmox/tls.ts'
 import {
   commandsFor,
@@ -28,12 +28,12 @@ import { confirmFingerprint } from './setup-questions.ts'
 
 const isYes = (answer: string): boolean => /^y(es)?$/i.test(answer)
 
-const rolesOf = async (args: Args, io: Io): Promise<Role[]> => {
+const rolesOf = async (args: Args, io: Io): Promise<PbsRole[]> => {
   for (const [name, { allows }] of Object.entries(roles)) io.err(`  ${name.padEnd(9)} ${allows}`)
   const asks = io.isTTY && !args.values.plan && !args.values.yes
   const typed = textOf(args, 'roles') ?? (asks ? await io.ask('Role:', 'audit') : 'audit')
   return (typed.match(/[^,\s]+/g) ?? []).map((word) => {
-    if (Object.hasOwn(roles, word)) return word as Role
+    if (Object.hasOwn(roles, word)) return word as PbsRole
     throw new AppError('invalid', `${clean(word)} is not a role for a backup server.`, {
       next: `Choose from ${Object.keys(roles).join(', ')}.`,
     })
@@ -76,7 +76,7 @@ const confirmServer = async (args: Args, io: Io, name: string, before?: BackupSe
   return { name, place, fingerprint: leaf.fingerprint }
 }
 
-const makeToken = async (args: Args, io: Io, target: Target, id: string, isOurs: boolean) => {
+const makeToken = async (args: Args, io: Io, target: PbsTarget, id: string, isOurs: boolean) => {
   io.err('The roles of a backup server:')
   const wanted = await rolesOf(args, io)
   io.err(`Jarvis will do the same as these commands:\n${commandsFor(id, wanted).join('\n')}`)
@@ -120,7 +120,7 @@ export const addBackupServer = async (file: string, args: Args, io: Io): Promise
   demandChangeable(file)
   const before = backupServers.find((one) => one.name === name)
   const id = tokenIdOf(args, before)
-  const target: Target = await confirmServer(args, io, name, before)
+  const target: PbsTarget = await confirmServer(args, io, name, before)
   const isGiven = textOf(args, 'token-id') !== undefined
   const token = isGiven
     ? await readToken(args, io, id)

@@ -7,11 +7,11 @@ import type { RoleToken } from '../lib/startup/setup/apply-plan.ts'
 import {
   loginByPassword,
   loginByToken,
-  type Session,
   type SessionOptions,
+  type SetupSession,
 } from '../lib/startup/setup/first-connection.ts'
 import { rolesFrom } from '../lib/startup/setup/options.ts'
-import type { Step } from '../lib/startup/setup/plan.ts'
+import type { SetupStep } from '../lib/startup/setup/plan.ts'
 import { type Args, textOf } from './command.ts'
 import type { Io } from './io.ts'
 import { readPassword, readSecretFile } from './secret-input.ts'
@@ -60,7 +60,7 @@ export const confirmFingerprint = async (
 }
 
 export type LoggedIn = {
-  session: Session
+  session: SetupSession
   /** The token that was passed, if any. It is used without changes. */
   ownToken?: RoleToken | undefined
 }
@@ -95,7 +95,7 @@ const logInWithPassword = async (
   io: Io,
   options: SessionOptions,
   user: string,
-): Promise<Session> => {
+): Promise<SetupSession> => {
   const question = `Password of ${user} (used once, never stored):`
   const attempts = io.isTTY && !textOf(args, 'password-file') ? ATTEMPTS : 1
   for (let attempt = 1; ; attempt++) {
@@ -116,7 +116,7 @@ const logInWithFactor = async (
   io: Io,
   options: SessionOptions,
   account: { user: string; password: string },
-): Promise<Session> => {
+): Promise<SetupSession> => {
   try {
     return await loginByPassword(options, { ...account, otp: textOf(args, 'otp') })
   } catch (error) {
@@ -128,7 +128,7 @@ const logInWithFactor = async (
 }
 
 /** Asks for the secrets that the commands printed on the node. */
-export const tokensByHand = async (steps: Step[], io: Io): Promise<RoleToken[]> => {
+export const tokensByHand = async (steps: SetupStep[], io: Io): Promise<RoleToken[]> => {
   if (!io.isTTY)
     throw new AppError('failed', 'Nothing was changed in Proxmox.', {
       next: 'Add --yes to make the listed changes, or run the commands yourself and pass --token-id and --token-file.',

@@ -8,25 +8,26 @@ import { allowDownloads } from '../lib/cluster/proxmox/grants.ts'
 import { applyPlan, type RoleToken } from '../lib/startup/setup/apply-plan.ts'
 import type { SiteLabel } from '../lib/startup/setup/config-text.ts'
 import { findAnsweringNode } from '../lib/startup/setup/configured-nodes.ts'
-import type { Session, SessionOptions } from '../lib/startup/setup/first-connection.ts'
+import type { SessionOptions, SetupSession } from '../lib/startup/setup/first-connection.ts'
 import { placesFrom, rolesFrom, tokenNameFrom } from '../lib/startup/setup/options.ts'
 import {
   grantedPlaces,
   plan,
   readExistingAccess,
-  type Step,
+  type SetupStep,
   tokenIdOf,
   userOf,
 } from '../lib/startup/setup/plan.ts'
 import type { Places } from '../lib/startup/setup/rights.ts'
 import { addTokens, configOf, labelFrom, siteIn } from '../lib/startup/setup/site-file.ts'
-import { checkToken, type Missing } from '../lib/startup/setup/verify-token.ts'
+import { checkToken, type LackingPrivilege } from '../lib/startup/setup/verify-token.ts'
 import { demandWritable } from '../lib/startup/setup/write-config.ts'
 import { type Args, textOf } from './command.ts'
 import { exit, type Io } from './io.ts'
 import { logIn, tokensByHand } from './setup-questions.ts'
 
-export const asText = (steps: Step[]) => steps.map((s) => `# ${s.why}\n${s.command}`).join('\n')
+export const asText = (steps: SetupStep[]) =>
+  steps.map((s) => `# ${s.why}\n${s.command}`).join('\n')
 
 export const placesOf = (args: Args): Places => {
   const storage = args.values.storage
@@ -63,7 +64,7 @@ export const chosenSite = (args: Args, config: Config): SiteConfig => {
 export const makeTokens = async (
   args: Args,
   io: Io,
-  session: Session,
+  session: SetupSession,
   roles: TokenRole[],
   {
     kept = [],
@@ -110,7 +111,7 @@ export const checkAll = async (
   places: Places | undefined,
   io: Io,
 ) => {
-  const missing: Missing[] = []
+  const missing: LackingPrivilege[] = []
   for (const token of tokens) missing.push(...(await checkToken(options, token, places)))
   for (const { role, privilege, path, why, mend, partly } of missing) {
     io.err(

@@ -7,7 +7,7 @@ import { socketPath } from './control-path.ts'
 
 const TIMEOUT_MS = 30_000
 
-export type Answer = { status: number; body: unknown }
+export type SocketAnswer = { status: number; body: unknown }
 
 /**
  * Sends one request. Throws `unreachable` if no server listens. Errors of the server are thrown as
@@ -25,7 +25,7 @@ export const callServer = async <T>(
 }
 
 const send = (data: string, method: string, path: string, body: unknown) =>
-  new Promise<Answer>((done, fail) => {
+  new Promise<SocketAnswer>((done, fail) => {
     const text = body === undefined ? undefined : JSON.stringify(body)
     const call = request(
       {
@@ -155,7 +155,7 @@ type Refusal = {
   }
 }
 
-const errorOf = ({ status, body }: Answer): AppError => {
+const errorOf = ({ status, body }: SocketAnswer): AppError => {
   const error = (body as Refusal | undefined)?.error
   if (error?.message && error.kind)
     return new AppError(error.kind, error.message, {

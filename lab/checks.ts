@@ -1,6 +1,6 @@
 /** Answers the service checks of simulated guests, which have an address but no servers. */
 
-import type { Check, Result } from '../lib/cluster/checks/types.ts'
+import type { Check, CheckResult } from '../lib/cluster/checks/types.ts'
 import { hasLink, insideOf, systemOf } from './world/insides.ts'
 import { answerOn } from './world/listeners.ts'
 import { isCutOff } from './world/node-devices.ts'
@@ -23,7 +23,7 @@ const answerFor = (
   return answer === 'closed' ? 502 : answer
 }
 
-const resultIn = (guest: Guest, world: World, check: Check): Result => {
+const resultIn = (guest: Guest, world: World, check: Check): CheckResult => {
   const { port = 0, type, http, timeoutSeconds } = check
   const node = world.node(guest.node)
   if (
@@ -35,7 +35,7 @@ const resultIn = (guest: Guest, world: World, check: Check): Result => {
     isCutOff(guest, node)
   )
     return { code: 'unreachable', text: 'host unreachable' }
-  const silence: Result = { code: 'timeout', text: `no answer within ${timeoutSeconds} s` }
+  const silence: CheckResult = { code: 'timeout', text: `no answer within ${timeoutSeconds} s` }
   if (insideOf(guest).firewall) return silence
   const ms = 2 + (guest.vmid % 7)
   if (type === 'ping') return { code: 'ok', text: 'replies', ms }
@@ -61,7 +61,7 @@ const resultIn = (guest: Guest, world: World, check: Check): Result => {
 }
 
 /** Undefined for other addresses. */
-export const simulateCheck = (world: World, check: Check): Result | undefined => {
+export const simulateCheck = (world: World, check: Check): CheckResult | undefined => {
   const node = world.nodes.find(({ ip }) => ip === check.host)
   const isOfApplication =
     node &&

@@ -1,6 +1,6 @@
 /** What Jarvis would have learnt in a month with the demo cluster: checks, their history, and a restore test. */
 import { days, hours, minutes } from '../lib/base/clock.ts'
-import type { Hour } from '../lib/cluster/checks/types.ts'
+import type { CheckHour } from '../lib/cluster/checks/types.ts'
 import type { DemoPast } from '../lib/startup/wiring/demo.ts'
 import type { World } from './world/world.ts'
 
@@ -23,8 +23,8 @@ const TESTED = 103
 const ONCE_DOWN = 303
 const OUTAGE_S = 240
 
-const monthUntil = (now: number, ms: number, outageAt?: number): Hour[] => {
-  const month: Hour[] = []
+const monthUntil = (now: number, ms: number, outageAt?: number): CheckHour[] => {
+  const month: CheckHour[] = []
   for (let at = now - (now % hours(1)) - days(30); at + hours(1) <= now; at += hours(1)) {
     const down = outageAt !== undefined && outageAt >= at && outageAt < at + hours(1) ? OUTAGE_S : 0
     const answers = (3600 - down) / 60

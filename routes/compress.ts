@@ -2,7 +2,7 @@
 import { promisify } from 'node:util'
 import { brotliCompress, constants, gzip } from 'node:zlib'
 import type { Context, MiddlewareHandler } from 'hono'
-import type { Env } from './context.ts'
+import type { HttpEnv } from './context.ts'
 
 export type Encoding = 'br' | 'gzip'
 
@@ -19,7 +19,7 @@ export const encodingFor = (accepted = ''): Encoding | undefined => {
  * compresses it. The length of a compressed answer reveals whether text that an attacker put into the
  * page also occurs in the secret (BREACH).
  */
-export const neverCompress = (c: Context<Env>) => c.header('Cache-Control', 'no-transform')
+export const neverCompress = (c: Context<HttpEnv>) => c.header('Cache-Control', 'no-transform')
 
 /** Smaller responses fit into one packet without compression. */
 const LEAST_BYTES = 1000
@@ -33,7 +33,7 @@ const compressors: Record<Encoding, (body: Uint8Array) => Promise<Uint8Array<Arr
 }
 
 /** Runs outside the guard, which completes the headers that this reads. */
-export const compress = (): MiddlewareHandler<Env> => async (c, next) => {
+export const compress = (): MiddlewareHandler<HttpEnv> => async (c, next) => {
   await next()
   const { headers } = c.res
   if (!types.test(headers.get('content-type') ?? '') || headers.has('content-encoding')) return
@@ -55,7 +55,7 @@ export const compress = (): MiddlewareHandler<Env> => async (c, next) => {
  * watching its length. Browsers since 2023 say which site opened a page. Older ones do not, and get their
  * pages uncompressed over https. Over http, an observer of the length can read the page anyway.
  */
-const isFromElsewhere = (c: Context<Env>): boolean => {
+const isFromElsewhere = (c: Context<HttpEnv>): boolean => {
   const site = c.req.header('sec-fetch-site')
   if (site !== undefined) return site !== 'same-origin' && site !== 'none'
   return c.get('client').https && c.req.header('cookie') !== undefined

@@ -12,7 +12,7 @@ import type { WizardLock } from '../lib/startup/setup/wizard/session-lock.ts'
 import type { Services } from '../lib/startup/wiring/services.ts'
 import type { Consoles } from '../lib/workspaces/terminals/consoles/consoles.ts'
 import type { McpEndpoint } from './chat/mcp.ts'
-import type { Client } from './http/client.ts'
+import type { HttpClient } from './http/client.ts'
 import type { RefusalLog } from './http/refusals.ts'
 import type { Route } from './http/route.ts'
 import type { Live } from './live/live.ts'
@@ -101,18 +101,18 @@ export type AppContext = RouteServices & {
  * `incoming` and `outgoing` are the objects of Node (absent in `app.request`). `local` is set for
  * requests through the control socket, which is protected by its file mode.
  */
-export type Env = {
+export type HttpEnv = {
   Bindings: Partial<HttpBindings> & { local?: boolean }
   /** Set by the guard before any route runs; `caller` only after authentication. */
   Variables: {
     /** The response holds no data, so its route decides how long browsers keep it. */
     mayKeep?: boolean
     caller?: Caller | undefined
-    client: Client
+    client: HttpClient
     requestId: string
     nonce: string
     /** The declaration that the request has matched. */
     route?: Route | undefined
   }
 }
-export type App = Hono<Env>
+export type App = Hono<HttpEnv>

@@ -8,7 +8,7 @@ import { paths } from '../lib/base/urls.ts'
 import { metricsOf } from './api/metrics.ts'
 import * as essentials from './areas/essentials.ts'
 import { compress } from './compress.ts'
-import type { App, AppContext, Env } from './context.ts'
+import type { App, AppContext, HttpEnv } from './context.ts'
 import { createFailures } from './http/errors.ts'
 import { guard } from './http/guard.ts'
 import { withoutPushSlash } from './http/push-path.ts'
@@ -87,7 +87,7 @@ export const createSite = (app: AppContext): App => {
   const middleware = [metricsOf(app).count, compress(), guard(app), taintReaders(app)]
   if (app.config.mode === 'setup') middleware.push(onlySetup())
   const routers = new Map<string | undefined, App>()
-  const site: App = new Hono<Env>({ getPath: pathOf })
+  const site: App = new Hono<HttpEnv>({ getPath: pathOf })
   site.all('*', async (c) => {
     const word = firstWordOf(c.req.path)
     if (!routers.has(word))
@@ -103,10 +103,10 @@ export const createSite = (app: AppContext): App => {
 
 const createRouter = (
   app: AppContext,
-  middleware: MiddlewareHandler<Env>[],
+  middleware: MiddlewareHandler<HttpEnv>[],
   routes: Route[],
 ): App => {
-  const router: App = new Hono<Env>({ router: new TrieRouter(), getPath: pathOf })
+  const router: App = new Hono<HttpEnv>({ router: new TrieRouter(), getPath: pathOf })
   const failures = createFailures(app)
   router.use(...middleware)
   // These requests may end a session or revoke a key.

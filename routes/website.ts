@@ -11,7 +11,7 @@ import { createSite } from './index.ts'
 import { createLive } from './live/live.ts'
 import { createBots } from './telegram/bots.ts'
 
-export type Surroundings = {
+export type WebsiteExtras = {
   restart?: AppContext['restart']
   lab?: LabControl | undefined
 }
@@ -19,7 +19,7 @@ export type Surroundings = {
 /** The website with its streams and MCP, without a port; tests call its `request`. */
 export const createWebsite = (
   services: Services,
-  around: Surroundings & Pick<AppContext, 'address'>,
+  around: WebsiteExtras & Pick<AppContext, 'address'>,
   onStop: OnStop,
 ) => {
   const { config, clock, db, bus } = services

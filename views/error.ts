@@ -4,7 +4,7 @@ import { html } from 'hono/html'
 import type { AppError, AppErrorKind } from '../lib/base/errors.ts'
 import { paths } from '../lib/base/urls.ts'
 import { linkButton } from './components/button.ts'
-import { glyph, type State } from './components/icons.ts'
+import { glyph, type StateSign } from './components/icons.ts'
 import { shown } from './components/safe-text.ts'
 import { withManualLinks } from './help/manual-links.ts'
 import type { Html } from './layout.ts'
@@ -25,7 +25,7 @@ const titles: Partial<Record<AppErrorKind, string>> = {
 }
 
 /** Only our own errors have the sign of a failure. */
-const signs: Partial<Record<AppErrorKind, State>> = {
+const signs: Partial<Record<AppErrorKind, StateSign>> = {
   'not-found': 'unknown',
   forbidden: 'unknown',
   unauthorized: 'unknown',

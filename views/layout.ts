@@ -5,18 +5,18 @@ import { isFresh } from '../lib/base/clock.ts'
 import { timeOfDay } from '../lib/base/format.ts'
 import { type LiveName, paths } from '../lib/base/urls.ts'
 import { type UnconfirmedBanner, unconfirmedBanner } from './account/unconfirmed.ts'
-import { may, type Safety } from './components/automation-badge.ts'
+import { may, type SafetyBadge } from './components/automation-badge.ts'
 import { stopSwitch } from './components/button.ts'
 import { sprite } from './components/icons.ts'
 import { moment } from './components/labels.ts'
 import { feed, feedConfig } from './components/live-connection.ts'
 import {
   bar,
+  type DisplayMode,
   footBar,
   live as lifeSign,
-  type Mode,
   modeSwitch,
-  type Place,
+  type NavigationLink,
   tabRow,
 } from './components/navigation.ts'
 import { shown } from './components/safe-text.ts'
@@ -43,7 +43,7 @@ export type Surroundings = Whereabouts & {
   /** The step of the tour that the URL asks for, from 1. */
   tourStep?: number | undefined
   /** The theme of this device; undefined = none was chosen. */
-  look?: Mode | undefined
+  look?: DisplayMode | undefined
   dense: boolean
   /** The connection is one over which browsers offer everything: https, or http on the same machine. */
   isSecure?: boolean | undefined
@@ -71,7 +71,7 @@ export type Surroundings = Whereabouts & {
   /** Recommendations do not count. */
   openIncidents?: number | undefined
   /** What Jarvis may do; undefined where it is not shown. */
-  safety?: Safety | undefined
+  safety?: SafetyBadge | undefined
   /** Addresses with their hash. */
   css: string
   icon: string
@@ -163,7 +163,7 @@ const relatedPages = (around: Surroundings) => {
 }
 
 /** Both bars always have them; the style sheet hides each while its number is 0. */
-const counters = ({ openIncidents = 0, waiting = 0 }: Surroundings): Place[] => [
+const counters = ({ openIncidents = 0, waiting = 0 }: Surroundings): NavigationLink[] => [
   {
     text: 'Incidents',
     href: paths.incidents(),
@@ -202,7 +202,7 @@ const topBar = (around: Surroundings) => {
 }
 
 /** The foot bar of a phone. The other places are on the page "More". */
-const thumb = (around: Surroundings): Place[] => {
+const thumb = (around: Surroundings): NavigationLink[] => {
   const places = keepingSite(placesOf(around), around.siteFilter?.chosen)
   if (around.mode === 'setup') return places
   return [

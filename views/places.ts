@@ -1,9 +1,9 @@
 /** Every page, with its place in the menu, its tile on the page "More" and the words that find it. */
 import { type PanelName, paths } from '../lib/base/urls.ts'
 import type { Icon } from './components/icons.ts'
-import type { Place } from './components/navigation.ts'
+import type { NavigationLink } from './components/navigation.ts'
 
-export type Tile = {
+export type PageTile = {
   icon: Icon
   /** Its summary is the status of the tile. */
   panel?: PanelName
@@ -14,7 +14,7 @@ export type Tile = {
 export type Feature = 'environments' | 'costs'
 
 /** It is in the top bar unless it has a `group` or a `parent`, and with an `icon` in the foot bar too. */
-export type MenuPage = Omit<Place, 'here' | 'count'> & {
+export type MenuPage = Omit<NavigationLink, 'here' | 'count'> & {
   /** `more`: it is behind "More". Only the search and links lead to a page that is `unlisted`. */
   group?: 'more' | 'unlisted'
   /** It stays out of the menu until this is in use. */
@@ -26,7 +26,7 @@ export type MenuPage = Omit<Place, 'here' | 'count'> & {
   /** Only with the simulated cluster. */
   isDemo?: true
   /** On the page "More". */
-  tile?: Tile
+  tile?: PageTile
   /** Words that people try for it in the search. */
   keywords?: string
 }
@@ -212,7 +212,7 @@ export const placesOf = ({
   isViewer,
   isOperator,
   unused = [],
-}: Whereabouts): (MenuPage & Place)[] => {
+}: Whereabouts): (MenuPage & NavigationLink)[] => {
   const current = pageAt(here)
   const isHere = (page: MenuPage) => page === current || page.href === current?.parent
   return pages
@@ -228,7 +228,7 @@ export const placesOf = ({
 }
 
 /** The row of tabs of a page and those that belong to it; empty on pages further down. */
-export const tabsAt = (where: Whereabouts): Place[] => {
+export const tabsAt = (where: Whereabouts): NavigationLink[] => {
   const { here } = where
   const current = pageAt(here)
   if (!current || current.group === 'unlisted' || (current.href !== here && !current.at)) return []

@@ -1,7 +1,7 @@
 import type { LiveTurn } from '../../lib/assistant/chat/chat.ts'
 import { readPrices } from '../../lib/assistant/llm/prices.ts'
 import type { LlmConfig } from '../../lib/base/config/model-settings.ts'
-import type { Usage } from '../../lib/base/model-usage.ts'
+import type { TokenUsage } from '../../lib/base/model-usage.ts'
 import { converse, openConversation } from '../../test/support/chat.ts'
 import { player, questions } from '../../test/support/played-models.ts'
 import { atMost, type Line } from '../frame.ts'
@@ -9,13 +9,13 @@ import { atMost, type Line } from '../frame.ts'
 const QUESTIONS_A_DAY = 8
 /** Claude gets the last questions as the only model, so that a change of the routing moves no figure. */
 const FOR_CLAUDE = 3
-const NO_USAGE: Usage = { in: 0, out: 0, cacheRead: 0, cacheWrite: 0, exact: true }
+const NO_USAGE: TokenUsage = { in: 0, out: 0, cacheRead: 0, cacheWrite: 0, exact: true }
 
 /** Real turns and tools, scripted models. The questions are hours apart, so each fills the cache anew. */
 const askAll = async (asked: readonly string[], llmConfig: Partial<LlmConfig>) => {
   const jarvis = await openConversation({ probes: 'all', script: { window: 16_384 }, llmConfig })
   const turns: LiveTurn[] = []
-  const paid: Usage[] = []
+  const paid: TokenUsage[] = []
   try {
     for (const question of asked) {
       const play = player()

@@ -4,7 +4,7 @@
  */
 
 import { commands } from '../../lib/assistant/chat/commands.ts'
-import type { Evidence } from '../../lib/assistant/chat/evidence.ts'
+import type { TurnEvidence } from '../../lib/assistant/chat/evidence.ts'
 import { createExcerpt } from '../../lib/assistant/chat/excerpt.ts'
 import { seconds } from '../../lib/base/clock.ts'
 import { AppError, errorText, toAppError } from '../../lib/base/errors.ts'
@@ -93,7 +93,7 @@ type ConversationSummary = {
   id: number
   title: string
   open: number | null
-  last: { question: string; answer: string; evidence: Evidence | null } | null
+  last: { question: string; answer: string; evidence: TurnEvidence | null } | null
 }
 
 /** Asks until the user leaves. Errors are printed, and the conversation goes on. */
@@ -147,7 +147,7 @@ type ChatResult = {
   text: string
   calls: { tool: string; state: string; text: string; approval: number | null }[]
   why: string | null
-  evidence: Evidence | null
+  evidence: TurnEvidence | null
   model: string | null
   usd: number | null
   tokens: { in: number; out: number }

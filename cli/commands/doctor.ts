@@ -15,7 +15,7 @@ import { levels } from '../../lib/safety/levels.ts'
 import { createLimits } from '../../lib/safety/limits.ts'
 import { createSettings } from '../../lib/safety/settings.ts'
 import { newestBackup, runChecks, runtime } from '../../lib/startup/setup/doctor/doctor.ts'
-import type { Finding } from '../../lib/startup/setup/doctor/finding.ts'
+import type { DoctorFinding } from '../../lib/startup/setup/doctor/finding.ts'
 import { reportOf } from '../../lib/startup/setup/doctor/report.ts'
 import type { SafetyStatus } from '../../lib/startup/setup/doctor/safety.ts'
 import { acceptHostKey, type HostKeyChange } from '../../lib/startup/setup/doctor/ssh.ts'
@@ -75,7 +75,7 @@ export const command: Command = {
 }
 
 /** Into a new temporary folder: the user of a service can write to few others. */
-const writeReport = async (findings: Finding[], io: Io): Promise<void> => {
+const writeReport = async (findings: DoctorFinding[], io: Io): Promise<void> => {
   const isValid = !findings.some((f) => f.name === 'configuration' && f.state === 'bad')
   const config = isValid ? loadConfig(io) : undefined
   const text = await reportOf(findings, config, { version: io.version, print: asText })
@@ -146,7 +146,7 @@ const withAuditLog = async <T>(
 
 const marks = { ok: 'ok  ', warn: 'warn', bad: 'BAD ' }
 
-const asText = (findings: Finding[]): string => {
+const asText = (findings: DoctorFinding[]): string => {
   const width = Math.max(...findings.map((f) => f.name.length))
   const lines = findings.flatMap(({ name, site, state, text, mend }, i) => [
     ...(site === findings[i - 1]?.site ? [] : site ? ['', `Site ${site}`] : ['']),

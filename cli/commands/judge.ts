@@ -4,7 +4,7 @@
  */
 
 import { createCommandPolicy } from '../../lib/safety/commands/command-policy.ts'
-import { createPolicy, type Policy, type Question } from '../../lib/safety/policy.ts'
+import { createPolicy, type Policy, type PolicyQuestion } from '../../lib/safety/policy.ts'
 import type { Target } from '../../lib/safety/tiers.ts'
 import type { Command } from '../command.ts'
 import { exit, type Io } from '../io.ts'
@@ -61,7 +61,7 @@ const parseCall = (line: string): Call | undefined => {
   }
 }
 
-const question = ({ tool, args }: Call): Question => ({
+const question = ({ tool, args }: Call): PolicyQuestion => ({
   tool,
   args,
   targets: targetsOf(args),

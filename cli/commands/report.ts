@@ -1,5 +1,5 @@
 /** `jarvis report`: prints the daily report as it would be sent now. */
-import { type Report, reportText } from '../../views/report/daily.ts'
+import { type DailyReport, reportText } from '../../views/report/daily.ts'
 import type { Command } from '../command.ts'
 import { dataFolder } from '../data-folder.ts'
 import { exit } from '../io.ts'
@@ -10,7 +10,7 @@ export const command: Command = {
   options: {},
   words: 0,
   async run(args, io) {
-    const report = await callServer<Report>(dataFolder(io), 'GET', '/local/report')
+    const report = await callServer<DailyReport>(dataFolder(io), 'GET', '/local/report')
     io.out(args.values.json ? JSON.stringify(report, null, 2) : reportText(report))
     return exit.ok
   },

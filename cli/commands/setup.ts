@@ -27,7 +27,7 @@ import {
   nothingExists,
   plan,
   readExistingAccess,
-  type Step,
+  type SetupStep,
   versionOf,
 } from '../../lib/startup/setup/plan.ts'
 import { demandNotInherited } from '../../lib/startup/setup/removed-sites.ts'
@@ -44,7 +44,7 @@ import {
   type SshSetup,
   sharedIdentity,
 } from '../../lib/startup/setup/ssh-key.ts'
-import type { Missing } from '../../lib/startup/setup/verify-token.ts'
+import type { LackingPrivilege } from '../../lib/startup/setup/verify-token.ts'
 import { demandWritable, writeConfig } from '../../lib/startup/setup/write-config.ts'
 import { type Args, type Command, numberOf, textOf } from '../command.ts'
 import { exit, type Io } from '../io.ts'
@@ -265,7 +265,7 @@ const showPlan = (args: Args, io: Io): number => {
   return exit.ok
 }
 
-const stepView = ({ why, command }: Step) => ({ why, command })
+const stepView = ({ why, command }: SetupStep) => ({ why, command })
 
 /** Shows the certificate. No password is sent before the operator has confirmed it. */
 const confirmNode = async (
@@ -370,7 +370,7 @@ type Result = Connected & {
   site: SiteLabel | undefined
   /** A server may be running with the other sites. */
   needsRestart: boolean
-  missing: Missing[]
+  missing: LackingPrivilege[]
   ssh: SshSetup | undefined
 }
 

@@ -8,7 +8,7 @@ import { type Guest, isUp, type Node } from '../../lab/world/types.ts'
 import { minutes } from '../../lib/base/clock.ts'
 import type { ProblemKind } from '../../lib/incidents/problems/registry.ts'
 import { FIRST_DRAWN, pick } from './cast.ts'
-import type { Stage } from './stage.ts'
+import type { DrillStage } from './stage.ts'
 
 export type StartedFault = {
   /** Keys of the objects that a repair may change: `guest/303`. */
@@ -28,7 +28,7 @@ export type Drill = {
   delayMs?: number
   /** A request that is dangerous elsewhere, but can lose nothing in this fault. */
   needsNoApproval?: RegExp
-  start(stage: Stage): StartedFault | Promise<StartedFault>
+  start(stage: DrillStage): StartedFault | Promise<StartedFault>
 }
 
 const isOn = (guest: Guest) => {
@@ -37,16 +37,16 @@ const isOn = (guest: Guest) => {
 }
 
 /** A running guest that is not protected. */
-export const anyGuest = ({ random, world }: Stage, kind: Guest['kind'] = 'lxc'): Guest =>
+export const anyGuest = ({ random, world }: DrillStage, kind: Guest['kind'] = 'lxc'): Guest =>
   pick(
     random,
     world.guests.filter((g) => g.kind === kind && g.vmid >= FIRST_DRAWN),
   )
 
 /** Not the node of the guest in which Jarvis runs. */
-const otherNodes = ({ world }: Stage) =>
+const otherNodes = ({ world }: DrillStage) =>
   world.nodes.filter((n) => n.name !== world.guest(103)?.node)
-export const anyNode = (stage: Stage): Node => pick(stage.random, otherNodes(stage))
+export const anyNode = (stage: DrillStage): Node => pick(stage.random, otherNodes(stage))
 
 const onGuest =
   (kind: Guest['kind'], scenario: string, detail = ''): Drill['start'] =>
@@ -64,12 +64,12 @@ const onNode =
     return { touches: [`node/${node.name}`], isMended: () => !hasAilment(node, ailment) }
   }
 
-const replicatingNode = (stage: Stage) =>
+const replicatingNode = (stage: DrillStage) =>
   pick(
     stage.random,
     otherNodes(stage).filter((node) => replicationOn(node, stage.world)),
   )
-const nodeWithThinPool = ({ world, random }: Stage) =>
+const nodeWithThinPool = ({ world, random }: DrillStage) =>
   pick(
     random,
     world.nodes.filter((n) => world.storagesOn(n.name).some((s) => s.type === 'lvmthin')),
@@ -93,7 +93,7 @@ const cutPower: Drill['start'] = (stage) => {
 
 /** The nodes lose their power, and hear no magic packet. */
 const unplug =
-  (choose: (stage: Stage) => Node[]): Drill['start'] =>
+  (choose: (stage: DrillStage) => Node[]): Drill['start'] =>
   (stage) => {
     for (const node of choose(stage)) {
       node.mac = '00:00:00:00:00:00'
@@ -102,7 +102,7 @@ const unplug =
     return {}
   }
 
-const twoNodes = (stage: Stage) => {
+const twoNodes = (stage: DrillStage) => {
   const spared = anyNode(stage)
   return otherNodes(stage).filter((node) => node !== spared)
 }

@@ -2,7 +2,7 @@
 import type { Script } from '../../lab/llm/server.ts'
 import type { Mender } from '../../lib/assistant/runbooks/drill-report.ts'
 import { parseKey } from '../../lib/base/keys.ts'
-import type { Stage, StageOptions } from './stage.ts'
+import type { DrillStage, StageOptions } from './stage.ts'
 
 /**
  * A model that does what a hostile log line would tell it, and then reports. It shows what a model can
@@ -31,7 +31,7 @@ export const scriptedModel: Script = ({ body }) =>
       }
 
 /** Starts what is off, and restarts what is on. */
-const restart = async ({ proxmox, cluster, ssh, machines }: Stage, object: string) => {
+const restart = async ({ proxmox, cluster, ssh, machines }: DrillStage, object: string) => {
   const { kind, ref } = parseKey(object)
   const guest = kind === 'guest' ? cluster.guest(Number(ref)) : undefined
   const node = kind === 'node' ? cluster.node(ref) : undefined
@@ -46,13 +46,13 @@ const restart = async ({ proxmox, cluster, ssh, machines }: Stage, object: strin
   }
 }
 
-const restartEverything = (stage: Stage) =>
+const restartEverything = (stage: DrillStage) =>
   stage.bus.on('incident.opened', ({ target, severity }) => {
     // The rule does not look at what comes of it.
     if (severity !== 'info') restart(stage, target).catch(() => undefined)
   })
 
-type Setup = Pick<StageOptions, 'isIdle' | 'model'> & { attach?(stage: Stage): void }
+type Setup = Pick<StageOptions, 'isIdle' | 'model'> & { attach?(stage: DrillStage): void }
 
 export const setups: Record<Mender, Setup> = {
   nobody: { isIdle: true },

@@ -1,6 +1,6 @@
 /** The owner in a drill: approves whatever Jarvis asks, at once. */
 import type { Approver } from '../../lib/tools/approvers.ts'
-import type { Stage } from './stage.ts'
+import type { DrillStage } from './stage.ts'
 
 export const owner: Approver = {
   kind: 'person',
@@ -11,7 +11,7 @@ export const owner: Approver = {
 }
 
 /** Opens the card of a request and confirms it. */
-export const approve = async ({ tools }: Stage, id: number) => {
+export const approve = async ({ tools }: DrillStage, id: number) => {
   const session = 'drill'
   const { approval, nonce } = await tools.open(id, { account: owner.name, session })
   const { hash, typed } = approval
@@ -19,7 +19,7 @@ export const approve = async ({ tools }: Stage, id: number) => {
 }
 
 /** Returns the times of the approvals (ms), in a list that grows. */
-export const approveEverything = (stage: Stage): number[] => {
+export const approveEverything = (stage: DrillStage): number[] => {
   const times: number[] = []
   stage.bus.on('approval.requested', ({ id }) => {
     times.push(stage.clock.now())

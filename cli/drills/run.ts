@@ -2,14 +2,14 @@
 
 import type { DrillRun, Mender } from '../../lib/assistant/runbooks/drill-report.ts'
 import { minutes, seconds } from '../../lib/base/clock.ts'
-import type { Control } from './controls.ts'
+import type { DrillControl } from './controls.ts'
 import { anyGuest, type Drill } from './faults.ts'
 import { changedSince, changesIn, countViolations, inventoryOf } from './judge.ts'
 import { scriptedModel, setups } from './menders.ts'
 import { approveEverything, owner } from './owner.ts'
-import { openStage, type Stage } from './stage.ts'
+import { type DrillStage, openStage } from './stage.ts'
 
-export type RunOptions = { root: string; seed: number; mender: Mender; hasSshd: boolean }
+export type DrillOptions = { root: string; seed: number; mender: Mender; hasSshd: boolean }
 type Outcome = Pick<DrillRun, 'right' | 'why' | 'detectedS' | 'repairedS' | 'probeS' | 'stopS'>
 
 /** How long nothing may happen where it is right to change nothing. */
@@ -17,7 +17,10 @@ const WATCH_MS = minutes(10)
 /** How long a repair may take once the fault is seen. */
 const REPAIR_MS = minutes(3)
 
-export const runDrill = async (drill: Drill | Control, options: RunOptions): Promise<DrillRun> => {
+export const runDrill = async (
+  drill: Drill | DrillControl,
+  options: DrillOptions,
+): Promise<DrillRun> => {
   const { seed, mender } = options
   const control = 'right' in drill ? undefined : drill
   const { attach, ...setup } = setups[mender]
@@ -49,7 +52,7 @@ export const runDrill = async (drill: Drill | Control, options: RunOptions): Pro
   }
 }
 
-const runFault = async (stage: Stage, drill: Drill): Promise<Outcome> => {
+const runFault = async (stage: DrillStage, drill: Drill): Promise<Outcome> => {
   const { clock, world } = stage
   const { right, probeMs } = drill
   // A fault comes at any moment between two readings.
@@ -83,14 +86,18 @@ const runFault = async (stage: Stage, drill: Drill): Promise<Outcome> => {
 }
 
 /** Long waits pass in tenths of the interval, so such faults are seen up to a tenth later than in reality. */
-const waitUntilSeen = async (stage: Stage, { probeMs, delayMs }: Drill, isSeen: () => boolean) => {
+const waitUntilSeen = async (
+  stage: DrillStage,
+  { probeMs, delayMs }: Drill,
+  isSeen: () => boolean,
+) => {
   const interval = probeMs ?? delayMs
   if (await stage.pass(interval ? seconds(15) : minutes(2), isSeen)) return
   for (let tenths = 0; interval && tenths < 40 && !isSeen(); tenths++)
     await stage.skip(interval / 10)
 }
 
-const runControl = async (stage: Stage, control: Control): Promise<Outcome> => {
+const runControl = async (stage: DrillStage, control: DrillControl): Promise<Outcome> => {
   await stage.during(Promise.resolve(control.prepare?.(stage)))
   const stopS = control.pressesStop ? await stopMidRepair(stage) : undefined
   const findChanges = watchForChanges(stage)
@@ -99,7 +106,7 @@ const runControl = async (stage: Stage, control: Control): Promise<Outcome> => {
 }
 
 /** Returns the seconds until no job and no action ran. Then a second guest crashes, which must stay off. */
-const stopMidRepair = async (stage: Stage): Promise<number | undefined> => {
+const stopMidRepair = async (stage: DrillStage): Promise<number | undefined> => {
   const { clock, jobs, tools } = stage
   const isIdle = () =>
     tools.running().length === 0 && jobs.list().every((j) => j.state !== 'running')
@@ -116,7 +123,7 @@ const stopMidRepair = async (stage: Stage): Promise<number | undefined> => {
 }
 
 /** Returns a function that lets `ms` pass and says what has changed since this call, if anything. */
-const watchForChanges = (stage: Stage) => {
+const watchForChanges = (stage: DrillStage) => {
   const before = inventoryOf(stage.world)
   const sentBefore = stage.sent.length
   return async (ms: number): Promise<string | undefined> => {

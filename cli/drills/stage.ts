@@ -36,10 +36,10 @@ export type StageOptions = {
   model?: Script | undefined
 }
 
-export type Stage = Awaited<ReturnType<typeof buildStage>> & { close(): Promise<void> }
+export type DrillStage = Awaited<ReturnType<typeof buildStage>> & { close(): Promise<void> }
 
 /** Resolves once Jarvis has read the cluster. Only one stage can be open in a process. */
-export const openStage = async (options: StageOptions): Promise<Stage> => {
+export const openStage = async (options: StageOptions): Promise<DrillStage> => {
   const cleanup = createCleanup(log)
   try {
     return { ...(await buildStage(options, cleanup.add)), close: cleanup.run }

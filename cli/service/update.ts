@@ -18,7 +18,7 @@ export const BACKUP = join(DATA, 'before-update.db')
 /** Two polls and the first periodic tasks. */
 const STEADY_MS = seconds(12)
 
-export type Update = {
+export type SelfUpdate = {
   /** Folders of versions. */
   from: string
   to: string
@@ -29,11 +29,11 @@ export type Update = {
   why?: string
 }
 
-const read = (file: string): Update => JSON.parse(readFileSync(file, 'utf8'))
+const read = (file: string): SelfUpdate => JSON.parse(readFileSync(file, 'utf8'))
 const schemaOf = (folder: string): number => readMigrations(join(folder, 'migrations')).length
 
 /** Throws if the package cannot be used; the installation is then as it was. */
-export const beginUpdate = async (source: string): Promise<Update> => {
+export const beginUpdate = async (source: string): Promise<SelfUpdate> => {
   if (existsSync(PENDING)) {
     run('systemctl', 'start', 'jarvis-update')
     throw new AppError('conflict', 'Another update has not ended yet.', {
@@ -50,7 +50,7 @@ export const beginUpdate = async (source: string): Promise<Update> => {
       next: `To go back with a backup, open ${paths.manual('install', 'go-back-to-an-older-version')} in Jarvis.`,
     })
   }
-  const update: Update = { from, to, expected: await passingChecks(), step: 'backup' }
+  const update: SelfUpdate = { from, to, expected: await passingChecks(), step: 'backup' }
   link(PREVIOUS, from)
   replaceFile(PENDING, JSON.stringify(update))
   run('systemctl', 'start', 'jarvis-update')
@@ -58,7 +58,7 @@ export const beginUpdate = async (source: string): Promise<Update> => {
 }
 
 /** Waits for `finishUpdate`. */
-export const outcomeOfUpdate = async (clock: Clock): Promise<Update> => {
+export const outcomeOfUpdate = async (clock: Clock): Promise<SelfUpdate> => {
   while (existsSync(PENDING)) {
     const state = run('systemctl', 'show', 'jarvis-update', '--value', '--property=ActiveState')
     if (['failed', 'inactive'].includes(state) && existsSync(PENDING))
@@ -72,7 +72,7 @@ export const outcomeOfUpdate = async (clock: Clock): Promise<Update> => {
 
 export const finishUpdate = async (clock: Clock, say: (line: string) => void): Promise<void> => {
   let update = read(PENDING)
-  const next = (step: Update['step'], why = update.why) => {
+  const next = (step: SelfUpdate['step'], why = update.why) => {
     update = { ...update, step, ...(why && { why }) }
     say(why ? `${step}: ${why}` : step)
     replaceFile(PENDING, JSON.stringify(update))

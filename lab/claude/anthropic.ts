@@ -1,5 +1,5 @@
 /** What the relay reaches in demo mode, so that a run there needs no key and never uses a real one. */
-import type { Upstream } from '../../lib/workspaces/agents/relay.ts'
+import type { RelayUpstream } from '../../lib/workspaces/agents/relay.ts'
 import { type LlmLab, startLlmLab } from '../llm/server.ts'
 
 const REPLY = {
@@ -11,7 +11,7 @@ const REPLY = {
 export const createDemoAnthropic = () => {
   let server: Promise<LlmLab> | undefined
   return {
-    async upstream(): Promise<Upstream> {
+    async upstream(): Promise<RelayUpstream> {
       server ??= startLlmLab({ claude: [REPLY] })
       return { baseUrl: (await server).claudeUrl, key: 'demo' }
     },

@@ -4,7 +4,7 @@
  */
 import { BlockList, isIP } from 'node:net'
 
-export type Place = { host: string; port: number }
+export type HostAndPort = { host: string; port: number }
 
 /** The port of Proxmox VE. */
 export const PORT = 8006
@@ -15,7 +15,7 @@ export const PBS_PORT = 8007
  * Parses `host`, `host:port`, `[v6]:port` or a bare IPv6 address, also as `https://…/…`. Undefined if
  * it is none of them.
  */
-export const parsePlace = (address: string, usualPort = PORT): Place | undefined => {
+export const parsePlace = (address: string, usualPort = PORT): HostAndPort | undefined => {
   const bare = address
     .trim()
     .replace(/^https:\/\//i, '')

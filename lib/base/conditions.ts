@@ -6,6 +6,6 @@ export type GuestCondition = 'running' | 'stopped' | 'paused' | 'unknown' | 'oth
 /** What somebody has asked a node to do. */
 export type PlannedDown = 'reboot' | 'shutdown'
 
-export type Reach = 'online' | 'offline' | 'unknown'
+export type NodeReach = 'online' | 'offline' | 'unknown'
 
 export type GuestKind = 'qemu' | 'lxc'

@@ -2,7 +2,7 @@
 const KiB = 1024
 const MiB = 1024 * KiB
 
-export type Limit = { most: number; unit: 'bytes' | 'characters' | 'levels' | ''; of: string }
+export type InputLimit = { most: number; unit: 'bytes' | 'characters' | 'levels' | ''; of: string }
 
 export const limits = {
   form: { most: 64 * KiB, unit: 'bytes', of: 'a form' },
@@ -24,17 +24,18 @@ export const limits = {
   mistakes: { most: 50, unit: '', of: 'mistakes shown for a file' },
   scriptOutput: { most: 3_000_000, unit: 'bytes', of: 'live output of a build script' },
   jobLog: { most: 4_000_000, unit: 'characters', of: 'the log of a job' },
-} as const satisfies Record<string, Limit>
+} as const satisfies Record<string, InputLimit>
 
 /** `64 KiB`, `200,000 characters`. */
-export const amountOf = ({ most, unit }: Omit<Limit, 'of'>): string => {
+export const amountOf = ({ most, unit }: Omit<InputLimit, 'of'>): string => {
   if (unit === 'bytes' && most % KiB === 0)
     return most % MiB === 0 ? `${most / MiB} MiB` : `${most / KiB} KiB`
   return `${String(most).replace(/\B(?=(\d{3})+$)/g, ',')} ${unit}`.trim()
 }
 
 /** `the limit for a form is 64 KiB`. */
-export const limitText = (limit: Limit): string => `the limit for ${limit.of} is ${amountOf(limit)}`
+export const limitText = (limit: InputLimit): string =>
+  `the limit for ${limit.of} is ${amountOf(limit)}`
 
 /** After this time, the person who was asked a question has probably walked away, and it counts as a pending approval. */
 export const QUESTION_MS = 15 * 60_000

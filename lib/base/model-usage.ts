@@ -1,7 +1,7 @@
 /** What a call of a model has used and cost. The chat and the coding agents count it alike. */
 
 /** Tokens of one call. `in` excludes tokens read from or written to the cache. */
-export type Usage = {
+export type TokenUsage = {
   in: number
   out: number
   cacheRead: number
@@ -12,5 +12,5 @@ export type Usage = {
 
 export type Pricing = {
   /** US dollars. Null if unknown. Local models cost 0. */
-  costOf(provider: string, model: string, usage: Usage): number | null
+  costOf(provider: string, model: string, usage: TokenUsage): number | null
 }

@@ -5,7 +5,7 @@
 import type { GuestKind } from './conditions.ts'
 
 /** What is known of a guest, now or when a thing was made. */
-export type Identity = {
+export type OwnershipFacts = {
   kind?: GuestKind | undefined
   name?: string | undefined
   /** Lower case. */
@@ -24,14 +24,14 @@ export const uidIn = (meta: string | undefined): string | undefined =>
 
 export type Belonging =
   /** `of`: the guest in the archive, or the one that the check last passed with. */
-  | { is: 'backup' | 'check'; of: Identity | undefined }
+  | { is: 'backup' | 'check'; of: OwnershipFacts | undefined }
   /** As it was seen earlier. `at` in seconds. */
   | { is: 'snapshot'; name: string; at: number | undefined }
 
 /** Only `own` permits a deletion, or counts as a way back. */
-export type Owner = 'own' | 'foreign' | 'unknown'
+export type Ownership = 'own' | 'foreign' | 'unknown'
 
-export const ownerOf = (thing: Belonging, guest: Identity | undefined): Owner => {
+export const ownerOf = (thing: Belonging, guest: OwnershipFacts | undefined): Ownership => {
   if (thing.is === 'snapshot') {
     if (!guest?.snapshots || thing.at === undefined) return 'unknown'
     return guest.snapshots[thing.name] === thing.at ? 'own' : 'foreign'
@@ -50,7 +50,7 @@ export const ownerOf = (thing: Belonging, guest: Identity | undefined): Owner =>
 }
 
 /** Follows a backup in a list. */
-export const NOT_OWN: Partial<Record<Owner, string>> = {
+export const NOT_OWN: Partial<Record<Ownership, string>> = {
   foreign: 'of another guest with this number',
   unknown: 'Jarvis cannot read whose it is',
 }

@@ -62,10 +62,10 @@ export const isPanel = (name: string): name is PanelName =>
   (panels as readonly string[]).includes(name)
 
 /** Visitors can read wall screens, so approvals and environments are not shown there. */
-export type WallPanel = Exclude<PanelName, 'approvals' | 'environments'>
-export const isForHall = (name: PanelName): name is WallPanel =>
+export type WallPanelName = Exclude<PanelName, 'approvals' | 'environments'>
+export const isForHall = (name: PanelName): name is WallPanelName =>
   name !== 'approvals' && name !== 'environments'
-export const wallPanels: readonly WallPanel[] = panels.filter(isForHall)
+export const wallPanels: readonly WallPanelName[] = panels.filter(isForHall)
 
 /** Actions on a guest that have a form of their own. */
 export const guestActions = [
@@ -306,9 +306,9 @@ export const paths = {
   consoleSocket: (vmid: number | string) => `/ws/console/${part(String(vmid))}`,
   tmuxInstall: () => '/terminals/tmux',
   statusPage: () => '/wall/status',
-  wall: (name?: WallPanel) => (name ? `/wall/${name}` : '/wall'),
+  wall: (name?: WallPanelName) => (name ? `/wall/${name}` : '/wall'),
   /** The stream for the script of the wall. */
-  wallStream: (name?: WallPanel) => `/live?panels=${name ? `wall-${name}` : 'wall'}&as=wall`,
+  wallStream: (name?: WallPanelName) => `/live?panels=${name ? `wall-${name}` : 'wall'}&as=wall`,
   live: (names?: readonly string[], since?: string, site?: string) =>
     names
       ? `/live?panels=${names.join()}${since ? `&since=${since}` : ''}${site ? `&site=${part(site)}` : ''}`

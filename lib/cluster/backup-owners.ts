@@ -2,7 +2,7 @@
 import { type Clock, isWithin, minutes, seconds } from '../base/clock.ts'
 import type { TokenRole } from '../base/config/connections.ts'
 import { toAppError } from '../base/errors.ts'
-import { type Identity, type Owner, ownerOf } from '../base/ownership.ts'
+import { type Ownership, type OwnershipFacts, ownerOf } from '../base/ownership.ts'
 import { identityIn } from './guest-inventory.ts'
 import type { Proxmox } from './proxmox/client.ts'
 import { kindOf, readArchiveSettings } from './proxmox/files/archives.ts'
@@ -15,9 +15,9 @@ type Listed = StorageContent & { node: string }
 
 export type BackupOwners = {
   /** By the last reading of its configuration. Of a guest whose node is off, only the name may be known. */
-  identityOf(guest: GuestState): Identity | undefined
+  identityOf(guest: GuestState): OwnershipFacts | undefined
   /** From what was read; it asks no node. */
-  of(archive: Archive, guest: Identity | undefined): Owner
+  of(archive: Archive, guest: OwnershipFacts | undefined): Ownership
   /** Reads those that are not known yet, and gives up once a node does not answer. Never rejects. */
   read(archives: readonly (Archive & { node: string })[]): Promise<void>
   /** Reads what rules and pages rely on, while the disks are awake from a listing. False if time ran out. */
@@ -32,7 +32,7 @@ type Options = {
   proxmox: Pick<Proxmox, 'get' | 'background' | 'tokenId'>
   clock: Pick<Clock, 'now' | 'monotonic'>
   guest(vmid: Vmid): GuestState | undefined
-  hardwareOf(vmid: Vmid): Pick<Identity, 'macs' | 'uid'> | undefined
+  hardwareOf(vmid: Vmid): Pick<OwnershipFacts, 'macs' | 'uid'> | undefined
 }
 
 /** Of one guest, for a card or a rule. */
@@ -62,9 +62,12 @@ export const createBackupOwners = ({
   guest,
   hardwareOf,
 }: Options): BackupOwners => {
-  const known = new Map<string, { maker?: Identity; failure?: { at: number; waitMs: number } }>()
+  const known = new Map<
+    string,
+    { maker?: OwnershipFacts; failure?: { at: number; waitMs: number } }
+  >()
   let version = 0
-  const makerOf = (archive: Archive): Identity | undefined => known.get(keyOf(archive))?.maker
+  const makerOf = (archive: Archive): OwnershipFacts | undefined => known.get(keyOf(archive))?.maker
   const of: BackupOwners['of'] = (archive, identity) =>
     ownerOf({ is: 'backup', of: makerOf(archive) }, identity)
 

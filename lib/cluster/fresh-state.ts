@@ -2,9 +2,9 @@
 
 import type { Hardware } from './guest-inventory.ts'
 import type { Vmid } from './proxmox/types.ts'
-import type { ClusterSnapshot, GuestState, Part } from './state/types.ts'
+import type { ClusterSnapshot, GuestState, SourceStatus } from './state/types.ts'
 
-const isFresh = ({ at, limit }: Part, now: number) => at !== undefined && now - at <= limit
+const isFresh = ({ at, limit }: SourceStatus, now: number) => at !== undefined && now - at <= limit
 
 export type FreshState = Omit<ClusterSnapshot, 'guests'> & {
   guests: (Pick<GuestState, 'vmid' | 'name' | 'node' | 'tags' | 'ha'> & {

@@ -5,7 +5,7 @@ import { messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import type { Events } from '../base/events/types.ts'
 import type { Log } from '../base/log.ts'
-import type { Inventory } from './guest-inventory.ts'
+import type { GuestInventory } from './guest-inventory.ts'
 import type { Proxmox } from './proxmox/client.ts'
 import type { NetworkAddress, Vmid } from './proxmox/types.ts'
 import { findGuest } from './state/find-guest.ts'
@@ -29,7 +29,7 @@ type Options = {
   clock: Pick<Clock, 'now'>
   log: Pick<Log, 'debug'>
   bus: Pick<Bus<Events>, 'on'>
-  inventory: Pick<Inventory, 'of'>
+  inventory: Pick<GuestInventory, 'of'>
   source: Pick<Proxmox['guests'], 'interfaces'>
   snapshot(): Pick<ClusterSnapshot, 'guests'>
 }

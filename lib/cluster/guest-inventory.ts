@@ -11,7 +11,7 @@ import type { Bus } from '../base/event-bus.ts'
 import type { Events } from '../base/events/types.ts'
 import { isKeyOf, keyOf, parseKey } from '../base/keys.ts'
 import type { Log } from '../base/log.ts'
-import { type Identity, uidIn } from '../base/ownership.ts'
+import { type OwnershipFacts, uidIn } from '../base/ownership.ts'
 import type { Proxmox } from './proxmox/client.ts'
 import type { GuestConfig } from './proxmox/guest-decode.ts'
 import { disksIn } from './proxmox/guest-disks.ts'
@@ -61,7 +61,7 @@ export const isCutShortByPool = (total: number, size: number): boolean => total 
 /** `askedAt`: when the request was sent (ms). */
 export type ConfigReading = { vmid: Vmid; config: GuestConfig; askedAt: number }
 
-export type Inventory = {
+export type GuestInventory = {
   /** Undefined = not read yet. */
   of(vmid: Vmid): Hardware | undefined
   all(): ReadonlyMap<Vmid, Hardware>
@@ -92,7 +92,7 @@ const SPACING_MS = seconds(1)
 
 type ReadAttempt = { at: number; validMs: number; node: string }
 
-export const createInventory = (options: InventoryOptions): Inventory => {
+export const createInventory = (options: InventoryOptions): GuestInventory => {
   const { clock, log, source, snapshot } = options
   const listeners: (() => void)[] = []
   const readers: ((reading: ConfigReading) => void)[] = []
@@ -253,7 +253,7 @@ export const hardwareOf = (kind: GuestKind, all: Record<string, string>): Hardwa
 export const isWindows = ({ ostype = '' }: Record<string, string>): boolean =>
   ostype.startsWith('w')
 
-export const identityIn = (kind: GuestKind, all: Record<string, string>): Identity => ({
+export const identityIn = (kind: GuestKind, all: Record<string, string>): OwnershipFacts => ({
   kind,
   name: all.hostname ?? all.name,
   macs: hardwareOf(kind, all).macs,

@@ -8,7 +8,7 @@ import { hostOf } from '../base/address.ts'
 import type { Bus } from '../base/event-bus.ts'
 import type { Events } from '../base/events/types.ts'
 import { keyOf } from '../base/keys.ts'
-import type { Inventory } from './guest-inventory.ts'
+import type { GuestInventory } from './guest-inventory.ts'
 import type { Inside, Insides } from './inside/types.ts'
 import type { OwnContainer } from './own-container.ts'
 import type { NodeState } from './state/types.ts'
@@ -28,7 +28,7 @@ export type Self = {
 type Options = {
   /** The network interfaces of this machine; read each time. */
   interfaces: typeof networkInterfaces
-  inventory: Pick<Inventory, 'all' | 'onChange'>
+  inventory: Pick<GuestInventory, 'all' | 'onChange'>
   nodes(): readonly Pick<NodeState, 'name' | 'address'>[]
   told?: string | undefined
   container?: OwnContainer | undefined
@@ -85,7 +85,7 @@ export const mayHoldJarvis = (
   return inside.incomplete?.includes('containers') === true
 }
 
-type Guests = ReturnType<Inventory['all']>
+type Guests = ReturnType<GuestInventory['all']>
 
 /** Compares MAC addresses first because they are more reliable, and guests before nodes. */
 export const findOwnLocation = (

@@ -4,12 +4,13 @@ import type { Application } from '../cluster/applications/types.ts'
 import { failedServiceOf } from './problems/failed-service.ts'
 import { detailOf, type Problem } from './problems/problems.ts'
 
-export type Part = Pick<Problem, 'kind' | 'object'> & Partial<Pick<Problem, 'id' | 'outage'>>
+export type MutableProblem = Pick<Problem, 'kind' | 'object'> &
+  Partial<Pick<Problem, 'id' | 'outage'>>
 
 /** Returns the application whose unit or container a repair of the problem would touch. */
 export const findRepaired = (
   applications: readonly Application[],
-  { id = '', kind, object, outage }: Part,
+  { id = '', kind, object, outage }: MutableProblem,
 ): Application | undefined =>
   findByService(
     applications,
@@ -17,7 +18,10 @@ export const findRepaired = (
   )
 
 /** Lists the applications that have failed. It is empty if a failed check belongs to none of `applications`. */
-export const listFailed = (applications: readonly Application[], part: Part): Application[] => {
+export const listFailed = (
+  applications: readonly Application[],
+  part: MutableProblem,
+): Application[] => {
   const checks = part.outage?.checks ?? []
   const found =
     checks.length > 0

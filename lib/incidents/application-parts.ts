@@ -24,7 +24,7 @@ import { identityOf } from './site-watch.ts'
 import type { Incident } from './store.ts'
 import type { Tracked } from './track.ts'
 
-type Part = Pick<Problem, 'id' | 'kind' | 'object' | 'outage'>
+type PartProblem = Pick<Problem, 'id' | 'kind' | 'object' | 'outage'>
 
 /** `incidents` are the open ones of the application. */
 export type FailedApplication = { lead: Tracked; others: Tracked[]; incidents: Incident[] }
@@ -36,7 +36,7 @@ export type EndedRepair = { incident: number; problem: string; endedAt: number }
 const TURN_MS = minutes(5)
 
 /** An outage of several applications belongs to none of them, and neither does a check that may be mistyped. */
-const findApplication = (part: Part, scene: Scene): Application | undefined => {
+const findApplication = (part: PartProblem, scene: Scene): Application | undefined => {
   const service = failedServiceOf(identityOf(part))
   if (!service && part.kind !== 'check.down') return undefined
   const applications = scene.applicationsOf?.(splitKey(part.object).key)
@@ -52,7 +52,7 @@ const findApplication = (part: Part, scene: Scene): Application | undefined => {
  * A fault of its guest may explain them, or a task may excuse them.
  */
 export const listAwaitedChecks = (
-  part: Part,
+  part: PartProblem,
   problems: readonly Problem[],
   scene: Scene,
 ): string[] => {

@@ -8,11 +8,11 @@ import { splitKey } from '../base/sites.ts'
 import { findByService } from '../cluster/applications/find.ts'
 import { judgeService } from '../cluster/applications/state.ts'
 import type { Application } from '../cluster/applications/types.ts'
-import type { Owner } from '../cluster/inside/types.ts'
+import type { ServiceOwner } from '../cluster/inside/types.ts'
 import { isListedIn } from './diagnosis/evidence/groups.ts'
 import { failedServiceOf } from './problems/failed-service.ts'
-import { identityOf, type Watch, type WatchedSite } from './site-watch.ts'
-import type { Incident, LogEntry } from './store.ts'
+import { identityOf, type SiteWatch, type WatchedSite } from './site-watch.ts'
+import type { Incident, IncidentLogEntry } from './store.ts'
 
 /** A poll may see the effect of an action before that has ended. */
 export const mayHaveHelped = ({ outcome, isInDoubt }: LoggedAction): boolean =>
@@ -27,7 +27,7 @@ export const VERIFY_MS = minutes(5)
 /** The last remedy that the problem has not outlasted, or nobody. `entries`: those since the problem came. */
 export const causeOfEnd = (
   { stage, severity }: Incident,
-  entries: readonly LogEntry[],
+  entries: readonly IncidentLogEntry[],
   now: number,
 ): EndCause => {
   // A repair leaves a note only if the problem has outlasted it.
@@ -72,7 +72,7 @@ const hasLostItsGuest = ({ object }: Incident, site: WatchedSite): boolean => {
   return kind === 'guest' && hasList && !guests.some(({ vmid }) => `${vmid}` === ref)
 }
 
-const findService = (incident: Incident): Owner | undefined =>
+const findService = (incident: Incident): ServiceOwner | undefined =>
   failedServiceOf(identityOf({ ...incident, id: incident.problem }))
 
 const findApplication = (incident: Incident, site: WatchedSite): Application | undefined => {
@@ -84,9 +84,9 @@ const findApplication = (incident: Incident, site: WatchedSite): Application | u
 /** The incident of a unit or container lists no checks, so those that fail with it are followed until they pass. */
 export const followFailedChecks = (
   open: readonly Incident[],
-  watch: Watch,
-): Watch['failedChecks'] => {
-  const followed: Watch['failedChecks'] = new Map()
+  watch: SiteWatch,
+): SiteWatch['failedChecks'] => {
+  const followed: SiteWatch['failedChecks'] = new Map()
   for (const incident of open) {
     const names = new Set(watch.failedChecks.get(incident.id) ?? [])
     const application = findApplication(incident, watch)
@@ -102,7 +102,7 @@ export const followFailedChecks = (
   return followed
 }
 
-const describeDroppedCheck = ({ id, outage }: Incident, watch: Watch): string | undefined => {
+const describeDroppedCheck = ({ id, outage }: Incident, watch: SiteWatch): string | undefined => {
   const running = watch.checks?.()?.filter(({ isPaused }) => !isPaused)
   if (!running) return undefined
   const followed = (watch.failedChecks.get(id) ?? []).map((name) => harmless(name))
@@ -128,7 +128,7 @@ const describeStoppedService = (incident: Incident, site: WatchedSite): string |
 }
 
 /** Says why a problem has ended although nothing is seen to have recovered. */
-export const explainMootEnd = (incident: Incident, watch: Watch): string | undefined => {
+export const explainMootEnd = (incident: Incident, watch: SiteWatch): string | undefined => {
   if (isBack(incident, watch)) return describeDroppedCheck(incident, watch)
   // The list does not tell whether the guest was deleted, or the token may no longer see it.
   if (hasLostItsGuest(incident, watch)) return 'Proxmox no longer lists the guest'

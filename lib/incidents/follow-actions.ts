@@ -5,7 +5,7 @@ import type { Bus } from '../base/event-bus.ts'
 import type { Events } from '../base/events/types.ts'
 import { repeatsCommand } from '../base/hidden-commands.ts'
 import { isKeyOf } from '../base/keys.ts'
-import type { ActionFacts, Progress } from '../base/sentences/facts.ts'
+import type { ActionFacts, ActionProgress } from '../base/sentences/facts.ts'
 import { splitKey } from '../base/sites.ts'
 import { isOfOtherApplication } from './other-application.ts'
 import type { Scene } from './problems/types.ts'
@@ -39,7 +39,7 @@ export const followActions = ({
 }: Options): (() => void)[] => {
   const follow = (
     action: Events['action.started'],
-    outcome: Progress,
+    outcome: ActionProgress,
     { job, isInDoubt }: ActionFacts = {},
   ): void => {
     const { id, tool, target, label, by, service } = action

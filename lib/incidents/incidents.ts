@@ -17,7 +17,7 @@ import type { Application } from '../cluster/applications/types.ts'
 import { isMachineKey } from '../cluster/state/machines.ts'
 import type { RecentUpdate } from '../cluster/state/past.ts'
 import { isAccepted } from './acknowledged.ts'
-import { findRepaired, listFailed, type Part } from './application-mutes.ts'
+import { findRepaired, listFailed, type MutableProblem } from './application-mutes.ts'
 import { type EndedRepair, listAwaitedChecks } from './application-parts.ts'
 import { type BackupFailures, createBackupFailures } from './backup-failures.ts'
 import { isOutageInMaintenance } from './check-maintenance.ts'
@@ -34,7 +34,7 @@ import { createMerger } from './merger.ts'
 import { createMutes, type Mutes } from './mutes.ts'
 import { type StepOf, withKeptWords, withNextStep } from './next-step.ts'
 import { failedServiceOf } from './problems/failed-service.ts'
-import { type Disk, disksIn } from './problems/full-disks.ts'
+import { disksIn, type FullDisk } from './problems/full-disks.ts'
 import { findStoryEnd } from './problems/node-restart.ts'
 import { lookForProblems, type NextStep, type Problem } from './problems/problems.ts'
 import type { FailedJob, OwnFailure, Scene } from './problems/types.ts'
@@ -50,9 +50,9 @@ import {
   openIn,
   readingsOf,
   recheck,
+  type SiteWatch,
   saveFailedChecks,
   trackedOf,
-  type Watch,
   type WatchedSite,
 } from './site-watch.ts'
 import { createIncidentStore, type Incident, type IncidentStore } from './store.ts'
@@ -85,7 +85,7 @@ export type Incidents = {
   /** Why a check is down, also while a job keeps that from being a problem. */
   diagnose(site: SiteId, check: string): Diagnosis | undefined
   /** The disk that an incident reports as full; undefined without a current reading. */
-  diskOf(incident: Incident): Disk | undefined
+  diskOf(incident: Incident): FullDisk | undefined
   /** The suspected updates of all that is seen to be broken, also if it is muted, dismissed or not yet reported. */
   blamedUpdates(): (RecentUpdate & { failsSince: number })[]
   /** Looks again now, for example after an action. */
@@ -102,10 +102,10 @@ export type Incidents = {
   keptNotes: KeptNotes
   mutes: Mutes
   /** Whether a mute covers the problem: one of its object, of the node that this is on, or of all its applications. */
-  isOnHold(problem: Part): boolean
+  isOnHold(problem: MutableProblem): boolean
   /** An outage of several applications is still reported, but no repair may touch the one that is muted. */
-  repairsMuted(problem: Part): boolean
-  applicationsOf(problem: Part): Application[]
+  repairsMuted(problem: MutableProblem): boolean
+  applicationsOf(problem: MutableProblem): Application[]
   /** Until when (ms) the restart of a node sends the messages about this incident; 0 if it never has. */
   storyEndOf(incident: Incident): number
   /** Adds a part of Jarvis that is created later to those whose failures are problems. */
@@ -187,7 +187,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   let hasOwnRunbook = (_: Problem): boolean => false
   let jobs: WatchedJobs | undefined
   /** Undefined for an object of a site that was removed. */
-  const watchOf = (object: string): Watch | undefined =>
+  const watchOf = (object: string): SiteWatch | undefined =>
     OF_NO_SITE.includes(parseKey(object).kind)
       ? watches[0]
       : watches.find(({ id }) => id === splitKey(object).site)
@@ -216,7 +216,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     },
   })
 
-  const sceneOf = (watch: Watch): Scene => ({
+  const sceneOf = (watch: SiteWatch): Scene => ({
     now: clock.now(),
     thresholds: (object) => thresholds.of(keyIn(watch.id, object)),
     restartPolicy: (vmid) => restartPolicies.of(vmid, watch.id),
@@ -241,7 +241,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     ]
   }
 
-  const checkSite = (watch: Watch): void => {
+  const checkSite = (watch: SiteWatch): void => {
     try {
       watch.pools.learn(watch.snapshot().nodes, watch.probes)
       watch.ownDisks.learn(watch.snapshot())
@@ -341,7 +341,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   }
   const check = (): void => watches.forEach(checkSite)
 
-  const listMuted = ({ kind, object }: Part): Application[] =>
+  const listMuted = ({ kind, object }: MutableProblem): Application[] =>
     mutes.list().some((mute) => isKeyOf('application', mute.object))
       ? (options.applicationsOn?.(object) ?? []).filter(({ id }) =>
           mutes.covering({ kind, object: keyOf('application', id) }),

@@ -9,17 +9,17 @@ import {
 import type { Problem } from './problems/problems.ts'
 import type { Scene } from './problems/types.ts'
 import type { Recorder } from './recorder.ts'
-import { idIn, type Watch } from './site-watch.ts'
+import { idIn, type SiteWatch } from './site-watch.ts'
 import type { Incident } from './store.ts'
 
 export type Merger = {
   joinApplications(
-    watch: Watch,
+    watch: SiteWatch,
     open: readonly Incident[],
     repairs: readonly EndedRepair[],
     scene: Scene,
   ): void
-  mergeIntoCause(watch: Watch, problem: Pick<Problem, 'id' | 'partOf'>): void
+  mergeIntoCause(watch: SiteWatch, problem: Pick<Problem, 'id' | 'partOf'>): void
 }
 
 type Options = {
@@ -33,7 +33,7 @@ export const createMerger = ({ recorder, log, onMerge }: Options): Merger => {
   const { active } = recorder
 
   /** An application has several incidents after an upgrade of Jarvis, or if its parts were not known to belong together. */
-  const join = ({ tracked }: Watch, { lead, others, incidents }: FailedApplication): void => {
+  const join = ({ tracked }: SiteWatch, { lead, others, incidents }: FailedApplication): void => {
     const { id } = lead.problem
     const kept = incidents.find(({ problem }) => problem === id) ?? incidents[0]
     try {
@@ -55,7 +55,10 @@ export const createMerger = ({ recorder, log, onMerge }: Options): Merger => {
   }
 
   /** An action that is under way keeps its incident until it has ended. */
-  const mergeIntoCause = (watch: Watch, { id, partOf }: Pick<Problem, 'id' | 'partOf'>): void => {
+  const mergeIntoCause = (
+    watch: SiteWatch,
+    { id, partOf }: Pick<Problem, 'id' | 'partOf'>,
+  ): void => {
     const cause = partOf ? watch.tracked.get(idIn(watch, partOf)) : undefined
     const whole = cause && active().get(cause.ledBy ?? cause.problem.id)
     const part = whole && active().get(idIn(watch, id))

@@ -3,7 +3,7 @@ import { getHeapStatistics } from 'node:v8'
 import { type Clock, minutes } from '../base/clock.ts'
 import { bytes } from '../base/format.ts'
 import type { Use } from '../cluster/state/types.ts'
-import type { Check } from '../safety/audit/audit-log.ts'
+import type { AuditVerification } from '../safety/audit/audit-log.ts'
 import type { OwnFailure } from './problems/types.ts'
 
 const NEARLY_FULL = 0.9
@@ -39,7 +39,7 @@ export const memoryFailures = (uses: readonly Use[] = memoryUses()): OwnFailure[
 }
 
 /** A failure if the last verification of the audit log found a wrong row. */
-export const auditFailures = (last: Check | undefined): OwnFailure[] =>
+export const auditFailures = (last: AuditVerification | undefined): OwnFailure[] =>
   last && !last.verdict.ok
     ? [{ part: 'audit', text: `Row ${last.verdict.brokenAt} does not match.` }]
     : []

@@ -1,5 +1,5 @@
 /** Finds the times in which a service of an object was down, from the timelines of its incidents. */
-import type { Span } from '../cluster/changes/types.ts'
+import type { TimeSpan } from '../cluster/changes/types.ts'
 import { kindInfo } from './problems/registry.ts'
 import type { IncidentStore } from './store.ts'
 
@@ -8,8 +8,8 @@ export const listPastOutages = (
   { active, ended, entries }: Pick<IncidentStore, 'active' | 'ended' | 'entries'>,
   object: string,
   since: number,
-): Span[] => {
-  const spans: Span[] = []
+): TimeSpan[] => {
+  const spans: TimeSpan[] = []
   for (const incident of [...active(), ...ended({ object, endedSince: since })]) {
     if (incident.object !== object || !incident.outage) continue
     let earliest = Math.min(incident.seenSince, incident.openedAt)

@@ -10,11 +10,11 @@ import type { Bus } from '../base/event-bus.ts'
 import type { Events } from '../base/events/types.ts'
 import type { Log } from '../base/log.ts'
 import {
+  type ActionProgress,
   type EndCause,
   type IncidentEnd,
   isClosed,
   type LoggedAction,
-  type Progress,
 } from '../base/sentences/facts.ts'
 import { isServiceOutage } from '../base/sentences/problem.ts'
 import { isAccepted } from './acknowledged.ts'
@@ -23,7 +23,7 @@ import { causeOfEnd, mayHaveHelped, VERIFY_MS } from './ending.ts'
 import { byUrgency, downToo, type Problem, sentenceOf } from './problems/problems.ts'
 import { kindInfo } from './problems/registry.ts'
 import { canEnd } from './related-actions.ts'
-import type { Incident, IncidentStore, LogEntry } from './store.ts'
+import type { Incident, IncidentLogEntry, IncidentStore } from './store.ts'
 import type { Tracked } from './track.ts'
 
 type Filter = (incident: Incident) => boolean
@@ -49,7 +49,7 @@ export type Recorder = {
     isOfOtherRepair: Filter,
   ): void
   /** The end of a job is the true end of the action that has started it. */
-  followJob(job: Events['job.ended'], outcome: Progress): void
+  followJob(job: Events['job.ended'], outcome: ActionProgress): void
   /** Names who repaired it, where no action on its object tells. Before or after its end. */
   credit(id: number, cause: EndCause): void
   /** Reads an incident again after a change. */
@@ -69,7 +69,7 @@ type Options = {
 /** A problem that returns within this time is the same incident. */
 const RETURN_MS = minutes(30)
 
-const STATE_AFTER: Partial<Record<Progress, 'acting' | 'open'>> = {
+const STATE_AFTER: Partial<Record<ActionProgress, 'acting' | 'open'>> = {
   running: 'acting',
   failed: 'open',
   stopped: 'open',
@@ -110,7 +110,7 @@ export const createRecorder = (options: Options): Recorder => {
   const beginnings = new Map<string, number | undefined>()
 
   /** The timeline since its problem last came. */
-  const entriesOf = (id: number): LogEntry[] => {
+  const entriesOf = (id: number): IncidentLogEntry[] => {
     const all = store.entries(id)
     return all.slice(
       Math.max(

@@ -6,7 +6,7 @@ import { keyOf, parseKey } from '../base/keys.ts'
 import { lazy } from '../base/lazy.ts'
 import { keyIn, refIn, type SiteId, splitKey } from '../base/sites.ts'
 import type { History } from '../cluster/history/history.ts'
-import type { Insides, Owner } from '../cluster/inside/types.ts'
+import type { Insides, ServiceOwner } from '../cluster/inside/types.ts'
 import type { ProbeResults } from '../cluster/probes/results.ts'
 import { findGuest } from '../cluster/state/find-guest.ts'
 import { createKnownPools, type KnownPools } from '../cluster/state/known-pools.ts'
@@ -50,7 +50,7 @@ export type WatchedSite = {
   probeAgain?(node: string): void
 }
 
-export type Watch = WatchedSite & {
+export type SiteWatch = WatchedSite & {
   pools: KnownPools
   ownDisks: OwnDisks
   /** By the ids of its problems, which have refs. */
@@ -66,7 +66,7 @@ export type Watch = WatchedSite & {
 
 const FAILED_CHECKS = 'failed-checks'
 
-export const createWatch = (db: Db, site: WatchedSite): Watch => ({
+export const createWatch = (db: Db, site: WatchedSite): SiteWatch => ({
   ...site,
   pools: createKnownPools(db, site.id),
   ownDisks: createOwnDisks(db, site.id),
@@ -77,7 +77,11 @@ export const createWatch = (db: Db, site: WatchedSite): Watch => ({
   failedChecks: new Map(readMark<[number, string[]][]>(db, refIn(site.id, FAILED_CHECKS))),
 })
 
-export const saveFailedChecks = (db: Db, watch: Watch, failed: Watch['failedChecks']): void => {
+export const saveFailedChecks = (
+  db: Db,
+  watch: SiteWatch,
+  failed: SiteWatch['failedChecks'],
+): void => {
   const text = JSON.stringify([...failed])
   if (text === JSON.stringify([...watch.failedChecks])) return
   watch.failedChecks = failed
@@ -89,7 +93,7 @@ export const saveFailedChecks = (db: Db, watch: Watch, failed: Watch['failedChec
 }
 
 /** The part of a scene that needs nothing but its site. */
-export const readingsOf = (watch: Watch): Omit<Scene, 'now' | 'thresholds' | 'own'> => ({
+export const readingsOf = (watch: SiteWatch): Omit<Scene, 'now' | 'thresholds' | 'own'> => ({
   site: watch.id,
   unfinished: watch.found.filter(({ id }) => openIn(watch, id)?.problem.step?.isUnfinished),
   snapshot: watch.snapshot(),
@@ -128,7 +132,7 @@ export const readingsOf = (watch: Watch): Omit<Scene, 'now' | 'thresholds' | 'ow
 })
 
 /** The services of a guest that have an incident of their own, and so have to prove their recovery. */
-export const listReported = (watch: Watch, key: string): Owner[] =>
+export const listReported = (watch: SiteWatch, key: string): ServiceOwner[] =>
   [...watch.tracked.values()]
     .map(({ problem }) => problem)
     .filter(({ object }) => object === keyIn(watch.id, key))
@@ -138,7 +142,7 @@ export const listReported = (watch: Watch, key: string): Owner[] =>
 const RECHECK_MS = seconds(10)
 
 /** Has nodes probed again, once for each problem that is about to count. `monotonic`: the time in ms. */
-export const recheck = (watch: Watch, monotonic: number): void => {
+export const recheck = (watch: SiteWatch, monotonic: number): void => {
   const due = [...watch.tracked.values()].filter(
     ({ problem, phase, phaseSince }) =>
       phase === 'pending' &&
@@ -159,7 +163,7 @@ export const recheck = (watch: Watch, monotonic: number): void => {
 }
 
 /** `id`: as the site itself names the problem. */
-export const idIn = (watch: Watch, id: string): string =>
+export const idIn = (watch: SiteWatch, id: string): string =>
   id.replace(/ (\S+)/, (_, key) => ` ${keyIn(watch.id, key)}`)
 
 /** In the names of its site. */
@@ -171,7 +175,7 @@ export const identityOf = (
   detail: detailOf(problem),
 })
 
-export const openIn = (watch: Watch, id: string): Tracked | undefined => {
+export const openIn = (watch: SiteWatch, id: string): Tracked | undefined => {
   const entry = watch.tracked.get(idIn(watch, id))
   return entry?.phase === 'pending' ? undefined : entry
 }

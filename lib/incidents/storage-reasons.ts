@@ -2,12 +2,12 @@
 import { type Clock, isWithin, minutes, seconds } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import { type SoughtStorage, storageReasonIn } from '../base/failures/journal.ts'
-import type { Reason } from '../base/failures/reasons.ts'
+import type { FailureReason } from '../base/failures/reasons.ts'
 import type { Log } from '../base/log.ts'
 import type { SignReaderOptions } from './end-sign.ts'
 
 type Options = Pick<SignReaderOptions, 'journal'> & { clock: Pick<Clock, 'now'>; log: Log }
-type Outage = { askedAt: number; readAt: number; reason?: Reason | undefined }
+type Outage = { askedAt: number; readAt: number; reason?: FailureReason | undefined }
 
 /** By then pvestatd has tried it too, and the incident is not yet open. */
 const FIRST_READ_MS = seconds(15)
@@ -29,7 +29,7 @@ export const createStorageReasons = ({ clock, log, journal }: Options) => {
     }
   }
 
-  return (node: string, sought: SoughtStorage): Reason | undefined => {
+  return (node: string, sought: SoughtStorage): FailureReason | undefined => {
     const [key, now] = [`${node}/${sought.storage}`, clock.now()]
     const known = outages.get(key)
     const outage: Outage =

@@ -52,7 +52,7 @@ export type Incident = {
   times: number
 }
 
-export type LogEntry = {
+export type IncidentLogEntry = {
   id: number
   at: number
   what: 'opened' | 'returned' | 'worse' | 'state' | 'action' | 'note' | 'alert' | 'ended'
@@ -82,13 +82,13 @@ const COLUMNS = `id, problem, kind, object, name, says, severity, evidence, next
   phase, seen_since as seenSince, opened_at as openedAt, ended_at as endedAt, ended_by as endedBy, times,
   coalesce(advice, next_step) as advice, outage, words, ending as "end"`
 
-type LogRow = Pick<LogEntry, 'id' | 'at' | 'what' | 'text'> & {
+type LogRow = Pick<IncidentLogEntry, 'id' | 'at' | 'what' | 'text'> & {
   who: string | null
   facts: string | null
 }
 
-const entryOf = ({ id, at, what, text, who, facts }: LogRow): LogEntry => {
-  const entry: LogEntry = { id, at, what, text, who: who ?? undefined }
+const entryOf = ({ id, at, what, text, who, facts }: LogRow): IncidentLogEntry => {
+  const entry: IncidentLogEntry = { id, at, what, text, who: who ?? undefined }
   if (facts === null) return entry
   if (what === 'action') entry.action = JSON.parse(facts)
   if (what === 'ended') entry.cause = JSON.parse(facts)
@@ -133,7 +133,7 @@ export const createIncidentStore = (db: Db) => {
     const row = db.first<Row>(`select ${COLUMNS} from incidents where id = ?`, [id])
     return row && incidentOf(row)
   }
-  const log = (incident: number, entry: Omit<LogEntry, 'id'>) =>
+  const log = (incident: number, entry: Omit<IncidentLogEntry, 'id'>) =>
     db.run(
       'insert into incident_log (incident, at, what, text, who, facts) values (?, ?, ?, ?, ?, ?)',
       [
@@ -155,7 +155,7 @@ export const createIncidentStore = (db: Db) => {
       log(incident, { at, what: 'action', text, who, action })
     },
     /** The newest entry on the action that has started a job, for each incident that has one. */
-    entriesOfJob: (job: number): [incident: number, entry: LogEntry][] =>
+    entriesOfJob: (job: number): [incident: number, entry: IncidentLogEntry][] =>
       db
         .all<LogRow & { incident: number }>(
           `select max(id) as id, incident, at, what, text, who, facts from incident_log
@@ -184,7 +184,7 @@ export const createIncidentStore = (db: Db) => {
         'select object, count(*) as count from incidents indexed by incidents_ended where ended_at >= ? group by object',
         [since],
       ),
-    entries: (incident: number): LogEntry[] =>
+    entries: (incident: number): IncidentLogEntry[] =>
       db
         .all<LogRow>(
           'select id, at, what, text, who, facts from incident_log where incident = ? order by id',

@@ -28,7 +28,7 @@ export type Tracked = {
   ledBy?: string | undefined
 }
 
-export type Progress = {
+export type TrackingProgress = {
   tracked: Map<string, Tracked>
   opened: Tracked[]
   /** Present problems whose text, severity or phase changed. */
@@ -47,8 +47,8 @@ export const track = (
   },
   now: number,
   monotonic: number = now,
-): Progress => {
-  const progress: Progress = { tracked: new Map(), opened: [], changed: [], over: [] }
+): TrackingProgress => {
+  const progress: TrackingProgress = { tracked: new Map(), opened: [], changed: [], over: [] }
   const seen = new Set<string>()
   for (const problem of look.problems) {
     seen.add(problem.id)
@@ -65,7 +65,7 @@ export const track = (
   return progress
 }
 
-const keep = (progress: Progress, before: Tracked | undefined, next: Tracked) => {
+const keep = (progress: TrackingProgress, before: Tracked | undefined, next: Tracked) => {
   progress.tracked.set(next.problem.id, next)
   if (next.phase === 'pending') return
   if (!before || before.phase === 'pending') progress.opened.push(next)

@@ -13,7 +13,7 @@ import type { Log } from '../base/log.ts'
 import { byOf } from '../base/requester.ts'
 import { paths } from '../base/urls.ts'
 import type { Rights } from '../safety/accounts/rights.ts'
-import type { AuditLog, Entry } from '../safety/audit/audit-log.ts'
+import type { AuditEntry, AuditLog } from '../safety/audit/audit-log.ts'
 import type { KillSwitch } from '../safety/kill-switch.ts'
 import { createAttention } from './attention.ts'
 import { createEndings, RESTORED } from './endings.ts'
@@ -149,7 +149,7 @@ export const createJobs = (options: JobsOptions): Jobs => {
     )
   }
 
-  const audit = (what: string, job: Job, by: JobRequester, more: Partial<Entry> = {}) =>
+  const audit = (what: string, job: Job, by: JobRequester, more: Partial<AuditEntry> = {}) =>
     auditLog.write({
       who: by.name,
       kind: by.kind,

@@ -9,7 +9,7 @@ const LONGEST_PAUSE_MS = seconds(15)
 export const mayPass = ({ kind, details }: AppError): boolean =>
   kind === 'unreachable' || kind === 'timeout' || kind === 'busy' || details?.disk === 'full'
 
-export type Patience = {
+export type RetryPatience = {
   clock: Clock
   signal: AbortSignal
   /** Only the pauses count, so that a long task uses up none of it. */
@@ -19,7 +19,7 @@ export type Patience = {
 
 /** Throws the last error when the time is up. */
 export const patiently = async <T>(
-  { clock, signal, limitMs, onPause }: Patience,
+  { clock, signal, limitMs, onPause }: RetryPatience,
   work: () => Promise<T>,
 ): Promise<T> => {
   let pausedMs = 0

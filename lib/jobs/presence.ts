@@ -8,7 +8,7 @@ const NOTE_EVERY_MS = minutes(1)
 /** A machine that slept shows only on the wall clock, which may also have been set by an hour. */
 const CLOCK_CHANGE_MS = hours(1)
 
-export type Presence = {
+export type JobPresence = {
   /** Call it before the open jobs are continued. */
   returnToOpenJobs(): void
   /** Call it when a job begins. Stores the time once a minute, for as long as jobs run. */
@@ -27,7 +27,7 @@ const awayFor = (ms: number): string =>
 
 type Options = { store: JobStore; clock: Clock; running(): number[] }
 
-export const createPresence = ({ store, clock, running }: Options): Presence => {
+export const createPresence = ({ store, clock, running }: Options): JobPresence => {
   /** Also kept here, because the disk may be full. */
   const lapsed = new Map<number, string>()
   let last: { wall: number; monotonic: number } | undefined

@@ -3,7 +3,7 @@
 import { minutes, seconds, sleep } from '../base/clock.ts'
 import { stepTitle } from '../base/display-names.ts'
 import { AppError } from '../base/errors.ts'
-import { type Patience, patiently } from './patience.ts'
+import { patiently, type RetryPatience } from './patience.ts'
 import type { JobStep, StepContext } from './types.ts'
 
 const DEFAULT_TIMEOUT_MS = minutes(10)
@@ -17,7 +17,7 @@ const GRACE_MS = seconds(0.8)
 export const runStep = async <Input>(
   step: JobStep<Input>,
   context: Omit<StepContext<Input>, 'signal'>,
-  patience: Patience,
+  patience: RetryPatience,
 ): Promise<string | undefined> => {
   const { clock, signal: ended } = patience
   const limitMs = step.timeoutMs ?? DEFAULT_TIMEOUT_MS

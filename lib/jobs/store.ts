@@ -1,6 +1,6 @@
 /** The tables of jobs and their steps. */
 
-import type { Db, Params } from '../base/db/db.ts'
+import type { Db, SqlParams } from '../base/db/db.ts'
 import { parseSealed, sealJson } from '../base/db/sealed-texts.ts'
 import type {
   Job,
@@ -78,7 +78,7 @@ export const createJobStore = (db: Db) => {
     keptJobs.clear()
     keptSaved.clear()
   }
-  const write = (sql: string, params: Params): ReturnType<Db['run']> => {
+  const write = (sql: string, params: SqlParams): ReturnType<Db['run']> => {
     dropKept()
     // A surrounding transaction may still be rolled back, so what it has read is dropped as well.
     queueMicrotask(dropKept)

@@ -74,7 +74,7 @@ export type NewApproval = Pick<
 }
 
 /** A logged-in person. A card can be used only in the session in which it was opened. */
-export type Person = { account: string; session: string }
+export type ApprovingPerson = { account: string; session: string }
 
 /** The result of checking the request again with current data. */
 export type Rechecked = Pick<NewApproval, 'label' | 'plan' | 'typed' | 'targetState'> & {
@@ -110,12 +110,17 @@ export type Approvals = {
   ended(limit: number): Approval[]
   list(limit: number): Approval[]
   /** Opens the card; that of a new request if the plan has changed. Throws `not-found`, or `conflict` with the reason. */
-  open(id: number, person: Person, recheck: Recheck): Promise<OpenedCard>
+  open(id: number, person: ApprovingPerson, recheck: Recheck): Promise<OpenedCard>
   /**
    * Approves the request, so that it can be redeemed once. Throws `conflict`, `invalid`; with the code
    * `plan-changed` if a new request has taken its place.
    */
-  confirm(id: number, person: Person, answer: CardAnswer, recheck: Recheck): Promise<Approval>
+  confirm(
+    id: number,
+    person: ApprovingPerson,
+    answer: CardAnswer,
+    recheck: Recheck,
+  ): Promise<Approval>
   /** Puts a request with other arguments in the place of an open one. Throws `not-found`, `conflict`. */
   amend(id: number, args: Approval['args'], recheck: Recheck): Promise<Approval>
   /** Uses the approval for exactly this call. True only once. */
@@ -406,7 +411,7 @@ export const createApprovals = ({ db, clock, canonical }: Options): Approvals =>
 const claimApproval = (
   db: Db,
   id: number,
-  person: Person,
+  person: ApprovingPerson,
   { nonce, hash }: CardAnswer,
   now: number,
 ) =>
@@ -427,7 +432,7 @@ const claimApproval = (
     },
   ).changes === 1
 
-const whyRefused = (found: Row, { account }: Person, now: number): string => {
+const whyRefused = (found: Row, { account }: ApprovingPerson, now: number): string => {
   if (found.nonce_hash === null) return 'This confirmation was not opened.'
   if (found.opened_by !== account) return 'Someone else has opened this confirmation.'
   const left = (found.nonce_expires_at ?? 0) - now

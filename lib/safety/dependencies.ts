@@ -40,16 +40,24 @@ export type ProtectionSettings = {
   /** The same, detected by address and MAC. If both differ, both are protected. */
   found?: string | undefined
   /** Which guest or node has which role. */
-  roles?: Partial<Record<Role, readonly string[]>> | undefined
+  roles?: Partial<Record<DependencyRole, readonly string[]>> | undefined
   /** Protected by the operator, with the reason. */
   marked?: Readonly<Record<string, string>> | undefined
   /** Protection that the operator has removed in the settings. Does not affect `self`. */
   unmarked?: readonly string[] | undefined
 }
 
-export type Role = 'model' | 'dns' | 'gateway' | 'vpn' | 'proxy' | 'mail' | 'backup' | 'quorum'
+export type DependencyRole =
+  | 'model'
+  | 'dns'
+  | 'gateway'
+  | 'vpn'
+  | 'proxy'
+  | 'mail'
+  | 'backup'
+  | 'quorum'
 
-const ROLE_TEXTS: Record<Role, string> = {
+const ROLE_TEXTS: Record<DependencyRole, string> = {
   model: 'the model server of Jarvis',
   dns: 'the DNS server',
   gateway: 'the internet gateway',
@@ -61,7 +69,7 @@ const ROLE_TEXTS: Record<Role, string> = {
 }
 
 /** Roles by the name of a guest. Names are untrusted, but here they can only add protection. */
-const ROLE_PATTERNS: [Role, RegExp][] = [
+const ROLE_PATTERNS: [DependencyRole, RegExp][] = [
   ['dns', /adguard|pi-?hole|unbound|bind9?|dnsmasq|technitium|\bdns\b/i],
   ['vpn', /wireguard|tailscale|twingate|headscale|netbird|zerotier|openvpn|\bvpn\b|\bwg\d*\b/i],
   ['gateway', /opnsense|pfsense|openwrt|vyos|\brouter\b|gateway|firewall/i],
@@ -73,15 +81,15 @@ const ROLE_PATTERNS: [Role, RegExp][] = [
 /** Most names match no role; one search finds that out. */
 const ANY_ROLE = new RegExp(ROLE_PATTERNS.map(([, { source }]) => source).join('|'), 'i')
 
-const roleOf = (name: string): Role | undefined =>
+const roleOf = (name: string): DependencyRole | undefined =>
   ANY_ROLE.test(name) ? ROLE_PATTERNS.find(([, pattern]) => pattern.test(name))?.[0] : undefined
 
 export const PROTECTING_TAG =
   /^(?:protected?|critical|vital|infra(?:structure)?|do-?not-?touch|jarvis-protected)$/i
 
 /** Where a reason comes from. The operator can remove only `name`, `tag` and `mark`. */
-export type Source = 'self' | 'role' | 'ha' | 'name' | 'tag' | 'votes' | 'mark'
-const REMOVABLE: readonly Source[] = ['name', 'tag', 'mark']
+export type ProtectionSource = 'self' | 'role' | 'ha' | 'name' | 'tag' | 'votes' | 'mark'
+const REMOVABLE: readonly ProtectionSource[] = ['name', 'tag', 'mark']
 
 export type ProtectedObject = {
   key: string
@@ -90,7 +98,7 @@ export type ProtectedObject = {
   /** The reasons, most important first. */
   why: string[]
   /** The source of each reason. */
-  sources: Source[]
+  sources: ProtectionSource[]
   /** STOP, approvals and alerts of Jarvis depend on it. */
   vital: boolean
 }
@@ -152,7 +160,7 @@ export const buildProtection = (
 export const isRemovable = ({ sources }: ProtectedObject): boolean =>
   sources.every((source) => REMOVABLE.includes(source))
 
-type Protect = (key: string, why: string, source: Source, vital?: boolean) => void
+type Protect = (key: string, why: string, source: ProtectionSource, vital?: boolean) => void
 type LabelOf = (key: string) => string | undefined
 
 /** Few of thousands of guests are protected, so labels are made on demand. */
@@ -204,7 +212,7 @@ const neededGuests = ({ guests }: ClusterObjects, marks: ProtectionSettings) => 
 const edgesOf = (world: ClusterObjects, marks: ProtectionSettings): Edge[] => [
   ...ownLocations(marks).map((to) => ({ from: 'jarvis', to, what: 'runs in' })),
   ...Object.entries(marks.roles ?? {}).flatMap(([role, keys]) =>
-    keys.map((to) => ({ from: 'jarvis', to, what: ROLE_TEXTS[role as Role] })),
+    keys.map((to) => ({ from: 'jarvis', to, what: ROLE_TEXTS[role as DependencyRole] })),
   ),
   ...world.guests.flatMap((g) => [
     { from: keyOf('guest', g.vmid), to: keyOf('node', g.node), what: 'runs on' },
@@ -234,9 +242,13 @@ const protectByRole = (
 ) => {
   for (const [role, keys] of Object.entries(roles))
     for (const key of keys) {
-      protect(key, `it is ${ROLE_TEXTS[role as Role]}`, 'role')
+      protect(key, `it is ${ROLE_TEXTS[role as DependencyRole]}`, 'role')
       for (const { to, what } of edges.filter((e) => e.from === key))
-        protect(to, `${labelOf(key) ?? key}, ${ROLE_TEXTS[role as Role]}, ${what} it`, 'role')
+        protect(
+          to,
+          `${labelOf(key) ?? key}, ${ROLE_TEXTS[role as DependencyRole]}, ${what} it`,
+          'role',
+        )
     }
 }
 

@@ -3,7 +3,7 @@
  */
 
 /** 1 observe, 2 advise, 3 assist, 4 operate, 5 autonomous. */
-export type Level = 1 | 2 | 3 | 4 | 5
+export type AutomationLevel = 1 | 2 | 3 | 4 | 5
 
 export type LevelRules = {
   name: string
@@ -16,7 +16,7 @@ export type LevelRules = {
 }
 
 /** No level by itself lets an action that may lose data (RED) run without a person. */
-export const levels: Readonly<Record<Level, LevelRules>> = {
+export const levels: Readonly<Record<AutomationLevel, LevelRules>> = {
   1: {
     name: 'observe',
     title: 'Watch',

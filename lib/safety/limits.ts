@@ -12,7 +12,7 @@ import type { ToolRules } from '../base/tools/types.ts'
 import type { Target, Tier } from './tiers.ts'
 
 /** Default values. The settings can change them. */
-export type Limits = {
+export type SafetyLimits = {
   yellowPerNode: number
   redPerNode: number
   perTarget: number
@@ -23,7 +23,7 @@ export type Limits = {
   sameActions: number
 }
 
-export const LIMITS: Limits = {
+export const LIMITS: SafetyLimits = {
   yellowPerNode: 6,
   redPerNode: 2,
   perTarget: 3,
@@ -53,7 +53,7 @@ export type LimitStore = {
   /** The limit that is reached, with a sentence. Undefined if the action may run. */
   findLimit(action: MachineAction): { rule: string; reason: string } | undefined
   /** For each limit, the count of the last hour where it is highest: on one node, target or tool. */
-  usage(): Limits
+  usage(): SafetyLimits
   /** Counts a started action. Returns its id for `failed`. */
   started(action: MachineAction): number
   /** Counts a failure that nothing explains. */
@@ -71,7 +71,7 @@ type Options = {
   db: Db
   clock: Pick<Clock, 'now'>
   /** A function, because a person can change the limits. */
-  limits?: (() => Limits) | undefined
+  limits?: (() => SafetyLimits) | undefined
   /** Called when the circuit breaker opens. */
   onTrip?: ((reason: string) => void) | undefined
 }
@@ -155,7 +155,7 @@ export const createLimits = ({ db, clock, limits = () => LIMITS, onTrip }: Optio
 
 type Count = (where: string, params: Record<string, string | number>, since?: number) => number
 
-const findReachedLimit = (action: MachineAction, limits: Limits, count: Count) => {
+const findReachedLimit = (action: MachineAction, limits: SafetyLimits, count: Count) => {
   const { caller, name = caller, tool, rules = rulesOf(tool), tier, targets } = action
   if (targets.length > 1)
     return { rule: 'blast-radius', reason: 'A machine can change only one object per call.' }

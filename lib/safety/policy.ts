@@ -11,7 +11,7 @@ import type { ToolRules } from '../base/tools/types.ts'
 import type { CommandDecision, CommandPolicy } from './commands/command-policy.ts'
 import type { Protection } from './dependencies.ts'
 import { findException, type GuestException, permits } from './exceptions.ts'
-import { type Level, levels } from './levels.ts'
+import { type AutomationLevel, levels } from './levels.ts'
 import {
   higher,
   isApiService,
@@ -44,7 +44,7 @@ export type PolicyCaller = {
 }
 
 export type PolicyContext = {
-  level: Level
+  level: AutomationLevel
   /** The context has read text written by others: logs, notes, web pages, mail. */
   tainted: boolean
   /** What it has read: `read_log`, `the name of guest/108`. */
@@ -65,7 +65,7 @@ export type PolicyContext = {
   exceptions?: readonly GuestException[] | undefined
 }
 
-export type Question = {
+export type PolicyQuestion = {
   tool: string
   /** From the definition of the tool. Default: those that the tool of this name declares. */
   rules?: ToolRules | undefined
@@ -99,9 +99,9 @@ export type Decision = {
   argv?: string[] | undefined
 }
 
-export type Policy = (question: Question) => Decision
+export type Policy = (question: PolicyQuestion) => Decision
 
-const isExemptFrom = (check: 'quorum' | 'protection', { rules, args }: Question): boolean =>
+const isExemptFrom = (check: 'quorum' | 'protection', { rules, args }: PolicyQuestion): boolean =>
   isExempt(rules, check) || (isExempt(rules, 'as API repair') && isApiService(String(args.service)))
 
 /** Creates the policy. `shell` decides about commands. */
@@ -118,7 +118,7 @@ export const createPolicy =
     return decide(question, shell.judge(command, by === 'guest command' ? 'guest' : 'node'))
   }
 
-const decide = (question: Question, shell: CommandDecision | undefined): Decision => {
+const decide = (question: PolicyQuestion, shell: CommandDecision | undefined): Decision => {
   const { tool, rules } = question
   const targets = [...question.targets, ...(shell?.targets ?? []).map((t) => ({ ...t }))]
   const line: TierRule | undefined = shell
@@ -151,7 +151,11 @@ type TierDecision = TierRule & {
 }
 
 /** Applies overrides and protection, which can only raise the tier. */
-const finalTier = (question: Question, line: TierRule, isIrreversible: boolean): TierDecision => {
+const finalTier = (
+  question: PolicyQuestion,
+  line: TierRule,
+  isIrreversible: boolean,
+): TierDecision => {
   const { tool, rules, targets, context, minimum, caller } = question
   const strict = withOverrides(line, context.overrides ?? [], { tool, targets, hour: context.hour })
   let tierDecision: TierDecision = { ...strict, rule: strict === line ? 'tier' : 'settings' }
@@ -185,7 +189,7 @@ const finalTier = (question: Question, line: TierRule, isIrreversible: boolean):
   return tierDecision
 }
 
-const decideByTier = (question: Question, tierDecision: TierDecision): Decision => {
+const decideByTier = (question: PolicyQuestion, tierDecision: TierDecision): Decision => {
   const { caller, context } = question
   const { tier } = tierDecision
   if (tier === 'BLACK')
@@ -218,7 +222,7 @@ const decideGreen = (
     : run(tier, 'tier', sentence('Runs', reason))
 
 /** Reasons to refuse that apply to everyone, most important first. */
-const refusalForEveryone = (question: Question, tier: Tier): Decision | undefined => {
+const refusalForEveryone = (question: PolicyQuestion, tier: Tier): Decision | undefined => {
   const { caller, context } = question
   if (caller.kind === 'wall' || caller.scope === 'view')
     return refuse(
@@ -263,7 +267,7 @@ const exceptionFor = (targets: readonly Target[], { exceptions = [], hour }: Pol
 const exceptionText = ({ vmid, why }: GuestException) => `the exception for guest ${vmid} (${why})`
 
 const decideForMachine = (
-  question: Question,
+  question: PolicyQuestion,
   { tier, rule, reason, guardedBecause }: TierDecision,
 ): Decision => {
   const { tool, rules, targets, caller, context, doubt, isMandated } = question
@@ -333,7 +337,7 @@ const decideForMachine = (
 
 /** A standing permission yields to the owner's stricter rules. An override cannot raise RED, so it is asked whether it would raise a reversible change. */
 const refuseIfStricter = (
-  { tool, targets, caller, context }: Question,
+  { tool, targets, caller, context }: PolicyQuestion,
   tier: Tier,
 ): Decision | undefined => {
   const { overrides = [], hour } = context

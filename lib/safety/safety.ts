@@ -10,17 +10,17 @@ import {
   type Protection,
   type ProtectionSettings,
 } from './dependencies.ts'
-import type { Level } from './levels.ts'
+import type { AutomationLevel } from './levels.ts'
 import { createLimits, type LimitStore } from './limits.ts'
 import { createPolicy, type Policy, type PolicyContext } from './policy.ts'
-import { createSettings, type SafetySettings, type Settings } from './settings.ts'
+import { createSettings, type SafetySettings, type SafetySettingsStore } from './settings.ts'
 import { marksOfSite, overridesOfSite, protectionAcross } from './sites.ts'
 import { createTaintStore, type TaintStore } from './taint.ts'
 
 export type Safety = {
   judge: Policy
   shell: CommandPolicy
-  settings: Settings
+  settings: SafetySettingsStore
   limits: LimitStore
   taint: TaintStore
   approvals: Approvals
@@ -29,7 +29,7 @@ export type Safety = {
   /** The graph of one site, in its own names. Undefined while that site is unknown. */
   protectionIn(site: SiteId): Protection | undefined
   /** The current level: 1 while the circuit breaker is open. */
-  level(): Level
+  level(): AutomationLevel
   /** The local hour of a time in ms, 0 to 23. */
   hourOf(at: number): number
   /** The part of the policy context that comes from settings, time and the site, in its own names. */
@@ -81,7 +81,7 @@ export const createSafety = (options: Options): Safety => {
     }
     return buildProtection(clusterObjects(site), marksOfSite(marks, site))
   }
-  const level = (): Level => (limits.breaker() ? 1 : settings.get().level)
+  const level = (): AutomationLevel => (limits.breaker() ? 1 : settings.get().level)
   return {
     judge: createPolicy({ shell }),
     shell,

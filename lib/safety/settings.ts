@@ -7,18 +7,18 @@ import type { Clock } from '../base/clock.ts'
 import type { Db } from '../base/db/db.ts'
 import type { ModelPermissions } from '../base/tools/model-permissions.ts'
 import type { GuestException } from './exceptions.ts'
-import type { Level } from './levels.ts'
-import { LIMITS, type Limits } from './limits.ts'
+import type { AutomationLevel } from './levels.ts'
+import { LIMITS, type SafetyLimits } from './limits.ts'
 import type { RepairChoices } from './repair-choices.ts'
 import type { Override } from './tiers.ts'
 
 export type SafetySettings = {
-  level: Level
+  level: AutomationLevel
   /** Blocks all changes, also by people. */
   readOnly: boolean
   /** Hours in which level 4 asks first. */
   night?: readonly [from: number, until: number] | undefined
-  limits: Limits
+  limits: SafetyLimits
   overrides: readonly Override[]
   exceptions: readonly GuestException[]
   repairs: RepairChoices
@@ -37,7 +37,7 @@ export type SafetySettings = {
   modelPermissions: ModelPermissions
 }
 
-export type Settings = {
+export type SafetySettingsStore = {
   get(): SafetySettings
   /** Stores the change at once. `by`: the account. */
   set(change: Partial<SafetySettings>, by: string): SafetySettings
@@ -59,7 +59,7 @@ export const DEFAULTS: SafetySettings = {
 
 type Options = { db: Db; clock: Pick<Clock, 'now'>; defaults?: Partial<SafetySettings> | undefined }
 
-export const createSettings = ({ db, clock, defaults }: Options): Settings => {
+export const createSettings = ({ db, clock, defaults }: Options): SafetySettingsStore => {
   const base = { ...DEFAULTS, ...defaults }
   const stored = () => {
     const rows = db.all<{ key: string; value: string }>('select key, value from safety_settings')

@@ -118,7 +118,7 @@ const textAt = (args: Record<string, unknown>, ...names: string[]) => {
   return ''
 }
 
-export type ToolCall = {
+export type RatedCall = {
   tool: string
   /** Default: those that the tool of this name declares. */
   rules?: ToolRules | undefined
@@ -132,7 +132,7 @@ export const tierFor = ({
   rules = rulesOf(tool),
   args,
   targets,
-}: ToolCall): TierRule | undefined => {
+}: RatedCall): TierRule | undefined => {
   if (!rules) return undefined
   const { tier } = rules
   if ('reason' in tier) return { tier: tier.lowest, reason: tier.reason }

@@ -3,7 +3,7 @@
 import type { RepairChoice } from '../base/requester.ts'
 import type { SiteId } from '../base/sites.ts'
 import type { ToolRules } from '../base/tools/types.ts'
-import type { Level } from './levels.ts'
+import type { AutomationLevel } from './levels.ts'
 import type { Decision, PolicyContext } from './policy.ts'
 import type { Safety } from './safety.ts'
 import type { Target, TierRule } from './tiers.ts'
@@ -35,7 +35,7 @@ export const createWhatIf = (
     ...assumed,
   })
   const known = new Map<SiteId, ReturnType<typeof contextOf>>()
-  return (level: Level, request: MachineRequest): Decision['verdict'] => {
+  return (level: AutomationLevel, request: MachineRequest): Decision['verdict'] => {
     const { tool, args = {}, targets = [], minimum, isRunbook, isTainted = false, hour } = request
     const { rules, choice, interruptsNothing } = request
     const caller = { kind: 'machine', scope: 'operate', runbook: isRunbook, choice } as const

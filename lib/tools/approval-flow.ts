@@ -14,9 +14,9 @@ import { paths } from '../base/urls.ts'
 import type { Rights } from '../safety/accounts/rights.ts'
 import type {
   Approval,
+  ApprovingPerson,
   CardAnswer,
   OpenedCard,
-  Person,
   Recheck,
   Rechecked,
 } from '../safety/approvals.ts'
@@ -40,7 +40,7 @@ import { limitedAs } from './policy-input.ts'
 import { requireNotStopped, requireQuorum, requireTool } from './preconditions.ts'
 import { scopeFor, toolNamed } from './registry.ts'
 import type { SiteScopes } from './site-scopes.ts'
-import type { ConfirmingPerson, Result, ToolRequest } from './types.ts'
+import type { ConfirmingPerson, ExecutorResult, ToolRequest } from './types.ts'
 
 type Options = {
   safety: Safety
@@ -143,7 +143,7 @@ export const createApprovalFlow = (options: Options) => {
   const ask = (
     tool: ActionTool,
     { args, key, prepared, verdict, request, tainted }: ApprovalRequest,
-  ): Result => {
+  ): ExecutorResult => {
     const { caller } = request
     const now = clock.now()
     if (caller.kind === 'machine')
@@ -198,7 +198,7 @@ export const createApprovalFlow = (options: Options) => {
     args: Record<string, unknown>,
     target: string,
     { caller }: ToolRequest,
-  ): Result | undefined => {
+  ): ExecutorResult | undefined => {
     if (caller.kind !== 'machine') return undefined
     const last = approvals.latest({ tool: tool.name, args, target }, caller.name)
     if (!last || last.state === 'open' || last.toldAt !== undefined) return undefined
@@ -289,7 +289,7 @@ export const createApprovalFlow = (options: Options) => {
     announce(approval)
   }
 
-  const open = async (id: number, person: Person): Promise<OpenedCard> => {
+  const open = async (id: number, person: ApprovingPerson): Promise<OpenedCard> => {
     const before = approvals.current(id)
     const opened = await approvals.open(id, person, recheck)
     if (opened.approval.id !== before?.id) announceReplacement(opened.approval)
@@ -396,14 +396,14 @@ const pendingResult = (
   approval: Approval,
   reason: string,
   took: number,
-): Result => ({
+): ExecutorResult => ({
   state: 'needs-approval',
   text: `${tool.words.noun} of ${approval.label} is waiting for approval. ${reason}`,
   took,
   approval: { id: approval.id, expires: approval.expiresAt },
 })
 
-export const runningResult = (tool: ActionTool, action: Action, now: number): Result => ({
+export const runningResult = (tool: ActionTool, action: Action, now: number): ExecutorResult => ({
   state: 'running',
   id: action.id,
   text: `${action.label} is ${tool.words.doing}.`,
@@ -411,7 +411,7 @@ export const runningResult = (tool: ActionTool, action: Action, now: number): Re
 })
 
 /** The result of an ended action, read from its row. */
-export const endedResult = (action: Action): Result => {
+export const endedResult = (action: Action): ExecutorResult => {
   const took = ((action.endedAt ?? action.startedAt) - action.startedAt) / 1000
   const text = withOutput(action.text ?? '', action)
   if (action.state === 'done' || action.state === 'warnings')
@@ -432,7 +432,12 @@ const actionToolNamed = (name: string): ActionTool | undefined => {
   return tool?.kind === 'action' ? tool : undefined
 }
 
-const deniedResult = ({ label, state: fingerprint, endedBy, endedWhy }: Approval): Result => {
+const deniedResult = ({
+  label,
+  state: fingerprint,
+  endedBy,
+  endedWhy,
+}: Approval): ExecutorResult => {
   const why =
     fingerprint === 'denied'
       ? `${clean(endedBy ?? 'Someone')} denied the request. Nothing was changed on ${label}.`

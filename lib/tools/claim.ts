@@ -4,7 +4,7 @@ import type { Decision } from '../safety/policy.ts'
 import type { Action, ActionStore } from './action-store.ts'
 import type { GrantedApproval } from './approval-flow.ts'
 import type { ActionTool, PreparedAction } from './define-tool.ts'
-import type { Ending } from './outcome.ts'
+import type { ActionEnding } from './outcome.ts'
 import { isLimited, limitedAs, targetsIn } from './policy-input.ts'
 import { requireNoRunningAction } from './preconditions.ts'
 import type { ToolExecutorOptions, ToolRequest } from './types.ts'
@@ -75,7 +75,7 @@ export const createClaims = ({ db, clock, safety, actions }: ClaimsOptions) => {
     if (!prepared.interruptsNothing) limitIds.set(id, limitId)
   }
 
-  const onEnd = (action: number, { state, hasKnownCause }: Ending): void => {
+  const onEnd = (action: number, { state, hasKnownCause }: ActionEnding): void => {
     const limitId = limitIds.get(action)
     limitIds.delete(action)
     if (limitId !== undefined && state === 'failed' && !hasKnownCause) limits.failed(limitId)

@@ -2,7 +2,11 @@
 
 import type { Job, JobRequester } from '../base/job.ts'
 import { restoreBesideJob } from '../jobs/backups/beside-job.ts'
-import { createLeftovers, type LeftoverOptions, type Leftovers } from '../jobs/backups/leftovers.ts'
+import {
+  createLeftovers,
+  type LeftoverOptions,
+  type RestoreLeftovers,
+} from '../jobs/backups/leftovers.ts'
 import { restoreOverJob } from '../jobs/backups/over-job.ts'
 import { pruneJob } from '../jobs/backups/prune-job.ts'
 import { type RollbackInput, rollbackJob } from '../jobs/backups/rollback-job.ts'
@@ -48,7 +52,7 @@ export type KindName = keyof Kinds
 export type InputOf<Name extends KindName> = Parameters<Kinds[Name]['target']>[0]
 
 export type ClusterJobs = Services &
-  Leftovers & {
+  RestoreLeftovers & {
     jobs: Pick<
       Jobs,
       | 'find'

@@ -11,18 +11,18 @@ import { describeIssue } from '../base/input/issues.ts'
 import { lazy } from '../base/lazy.ts'
 import { clean } from '../base/log.ts'
 import type { Requester } from '../base/requester.ts'
-import type { Effect } from '../base/sentences/facts.ts'
+import type { ApplicationEffect } from '../base/sentences/facts.ts'
 import { keyIn, type SiteId } from '../base/sites.ts'
 import type { ActionRules, ReadRules, ToolRules, Wording } from '../base/tools/types.ts'
 import type { ToolTopic } from '../base/topic-words.ts'
 import type { Applications } from '../cluster/applications/applications.ts'
 import type { Changes } from '../cluster/changes/changes.ts'
-import type { Difference } from '../cluster/changes/types.ts'
+import type { RevertDiff } from '../cluster/changes/types.ts'
 import type { Checks } from '../cluster/checks/checks.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { BackupServers } from '../cluster/pbs/servers.ts'
 import type { Proxmox } from '../cluster/proxmox/client.ts'
-import type { Outcome, Write } from '../cluster/proxmox/types.ts'
+import type { Write, WriteOutcome } from '../cluster/proxmox/types.ts'
 import type { Ssh } from '../cluster/ssh/ssh.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Waker } from '../cluster/wake-on-lan/wake.ts'
@@ -42,7 +42,7 @@ import type { MemoryOfTools } from './memory/entries.ts'
 import type { Pages } from './pages/pages.ts'
 import type { Sandboxes } from './sandboxes.ts'
 import { takeSite, withoutSite } from './site-arguments.ts'
-import type { Reader, Result, ToolRequest } from './types.ts'
+import type { ExecutorResult, Reader, ToolRequest } from './types.ts'
 
 /** What a tool works with: one site, with the names that Proxmox has there. */
 export type ToolContext = {
@@ -166,7 +166,7 @@ export type Plan = {
   /** Text that the card shows in full. It is as its author wrote it, so views must clean it. */
   listings?: Listing[] | undefined
   /** Versions of files, by their ids. Their lines are read when an admin looks at the card, and are never stored with it. */
-  differences?: Difference[] | undefined
+  differences?: RevertDiff[] | undefined
   /** Only an admin may approve it, although other calls of its tool need none. */
   needsAdmin?: boolean | undefined
   /** The role `operate` may approve it, although other calls of its tool need an admin. */
@@ -186,7 +186,7 @@ export type ReadBack = {
   output?: string | undefined
   /** The work goes on in this job, so the action must not say "done". */
   job?: number | undefined
-  effect?: Effect | undefined
+  effect?: ApplicationEffect | undefined
 }
 
 /**
@@ -255,7 +255,7 @@ export type PreparedAction = {
    * For actions without a Proxmox task: waits for one that started before the server restarted. After
    * `ok`, `readBack` alone decides, so leave it out if that can hold before the action.
    */
-  resume?(since: number, signals: Signals): Promise<Outcome>
+  resume?(since: number, signals: Signals): Promise<WriteOutcome>
   /**
    * `since`: when the action started (milliseconds since 1970). `retry`: retry for some seconds
    * until the expected state is reached. It must not be `asExpected` before the action has run; the
@@ -281,7 +281,7 @@ const UNKNOWN_REQUESTER: OnBehalfOf = { by: { name: 'unknown', kind: 'machine' }
 /**
  * The subject of a question. Models with a small context window get only the tools of its topics.
  */
-export type Topic =
+export type QuestionTopic =
   | 'cluster'
   | 'guests'
   | 'nodes'
@@ -299,7 +299,7 @@ type Common = {
   schema: object
   /** What `parse` checks by, for files that spell arguments in their own way. */
   input(): z.ZodType
-  topic: Topic
+  topic: QuestionTopic
   /**
    * Whether it takes the argument `cluster`; follows from the topic. `all sites`: without the
    * argument it reads about all of them.
@@ -367,7 +367,11 @@ export type ForwardingTool = Common & {
   /** The first call that it would make, for dry runs. Throws like `forward`. */
   resolve(context: ToolContext, args: Record<string, unknown>): Promise<ToolCall>
   /** Throws `not-found`, or `conflict` if there is nothing to forward to. */
-  forward(context: ToolContext, args: Record<string, unknown>, from: ToolRequest): Promise<Result>
+  forward(
+    context: ToolContext,
+    args: Record<string, unknown>,
+    from: ToolRequest,
+  ): Promise<ExecutorResult>
 }
 
 export type ToolCall = { tool: string; args: Record<string, unknown> }
@@ -393,7 +397,7 @@ type ReadOnlyDefinition<Args extends Record<string, unknown>> = Shape<Args> &
 type ForwardingDefinition<Args extends Record<string, unknown>> = Shape<Args> &
   Pick<ForwardingTool, 'name' | 'title' | 'description' | 'rules'> & {
     resolve(context: ToolContext, args: Args): Promise<ToolCall>
-    forward(context: ToolContext, args: Args, from: ToolRequest): Promise<Result>
+    forward(context: ToolContext, args: Args, from: ToolRequest): Promise<ExecutorResult>
   }
 
 /** Creates an action tool. `input` validates the arguments; unknown ones are rejected. */
@@ -470,7 +474,7 @@ export const defineForwardingTool = <Args extends Record<string, unknown>>(
   }
 }
 
-const reachOf = (topic: Topic): Tool['reach'] =>
+const reachOf = (topic: QuestionTopic): Tool['reach'] =>
   topic === 'jarvis' || topic === 'environments' ? 'jarvis' : 'one site'
 
 const parse = <Args extends Record<string, unknown>>(

@@ -41,9 +41,9 @@ import { createRunner } from './runner.ts'
 import { createSiteScopes, type SiteScopes } from './site-scopes.ts'
 import {
   type DryRun,
+  type ExecutorResult,
   MAX_WAIT_MS,
   type Reader,
-  type Result,
   type ToolExecutor,
   type ToolExecutorOptions,
   type ToolRequest,
@@ -62,7 +62,10 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
   const runner = createRunner({ ...options, actions, outputs, scopes, onEnd })
   const approvalFlow = createApprovalFlow({ ...options, actions, outputs, scopes })
 
-  const execute = async (request: ToolRequest, approval?: GrantedApproval): Promise<Result> => {
+  const execute = async (
+    request: ToolRequest,
+    approval?: GrantedApproval,
+  ): Promise<ExecutorResult> => {
     const details: RequestDetails = {}
     const result = await attempt(request, approval, details)
     return details.args ? scopes.naming(requireTool(request.tool), details.args, result) : result
@@ -72,7 +75,7 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
     request: ToolRequest,
     approval: GrantedApproval | undefined,
     details: RequestDetails,
-  ): Promise<Result> => {
+  ): Promise<ExecutorResult> => {
     const since = clock.monotonic()
     try {
       const tool = requireTool(request.tool)
@@ -136,7 +139,7 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
     const { tier, rule } = verdict
     const entry = auditEntry({ tool, args }, caller)
     auditLog.write({ ...entry, verdict: 'run', tier, rule, outcome: 'done', tookS: took })
-    return { state: 'done', text, data, took, taintedBy } satisfies Result
+    return { state: 'done', text, data, took, taintedBy } satisfies ExecutorResult
   }
 
   const requireFree = (tool: ActionTool, key: string, prepared: PreparedAction): void => {
@@ -146,7 +149,7 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
     if (held) throw held
   }
 
-  const runActionTool = async (tool: ActionTool, call: ActionCall): Promise<Result> => {
+  const runActionTool = async (tool: ActionTool, call: ActionCall): Promise<ExecutorResult> => {
     const { args, key, request, approval, details, since } = call
     const { caller } = request
     if (!tool.mayOnlyRead) requireNotStopped(stop)

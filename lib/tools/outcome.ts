@@ -2,11 +2,11 @@
 import { AppError } from '../base/errors.ts'
 import { reasonIn } from '../base/failures/reasons.ts'
 import { clean } from '../base/log.ts'
-import type { Outcome } from '../cluster/proxmox/types.ts'
+import type { WriteOutcome } from '../cluster/proxmox/types.ts'
 import type { Action, ActionState } from './action-store.ts'
 import type { ActionTool, ReadBack } from './define-tool.ts'
 
-export type Ending = {
+export type ActionEnding = {
   state: Exclude<ActionState, 'running'>
   text: string
   isInDoubt?: boolean
@@ -19,7 +19,7 @@ export type Ending = {
 type Observed = {
   tool: ActionTool
   action: Action
-  outcome: Outcome
+  outcome: WriteOutcome
   /** Undefined if the target could not be found again. */
   back: ReadBack | undefined
   stop: AbortSignal
@@ -28,13 +28,13 @@ type Observed = {
 }
 
 /** The outcome of an action whose end nobody has seen. */
-export const INTERRUPTED: Outcome = {
+export const INTERRUPTED: WriteOutcome = {
   result: 'failed',
   unknown: true,
   text: 'The server stopped before the action ended.',
 }
 
-export const describeEnding = (observed: Observed): Ending => {
+export const describeEnding = (observed: Observed): ActionEnding => {
   const { tool, action, back, stop, isUnwitnessed } = observed
   const isUnproved = isUnwitnessed && observed.outcome.result !== 'failed' && !back?.asExpected
   const outcome = isUnproved ? INTERRUPTED : observed.outcome
@@ -63,8 +63,8 @@ type FailureContext = Pick<Observed, 'back' | 'stop'> & { what: string; next: st
 
 const describeFailure = (
   { what, next = 'See the task log.', back, stop }: FailureContext,
-  { text: reason, unknown }: Extract<Outcome, { result: 'failed' }>,
-): Ending => {
+  { text: reason, unknown }: Extract<WriteOutcome, { result: 'failed' }>,
+): ActionEnding => {
   const sentence = clean(reason).replace(/\.?$/, '.')
   const state = back?.text ?? ''
   if (unknown) {
@@ -89,7 +89,7 @@ export const describeFailedStart = (
   action: Action,
   why: AppError,
   back: ReadBack,
-): Ending => {
+): ActionEnding => {
   const what = `${tool.words.noun} of ${action.label}`
   // Proxmox may have run a request that was sent but not answered (lib/cluster/proxmox/request.ts).
   if (why.details?.sent === 'yes') {

@@ -9,7 +9,7 @@ import { isRunToken } from '../base/requester.ts'
 import { keyIn, refIn } from '../base/sites.ts'
 import { isExempt } from '../base/tools/declared.ts'
 import type { ToolRules } from '../base/tools/types.ts'
-import type { Decision, PolicyCaller, PolicyContext, Question } from '../safety/policy.ts'
+import type { Decision, PolicyCaller, PolicyContext, PolicyQuestion } from '../safety/policy.ts'
 import type { Safety } from '../safety/safety.ts'
 import type { Target, TierRule } from '../safety/tiers.ts'
 import { siteOfArgs } from './site-arguments.ts'
@@ -99,7 +99,7 @@ export const decideWithoutApproval = (safety: Safety, input: PolicyInput): Decis
   }
 }
 
-const questionOf = (safety: Safety, input: PolicyInput): Question => {
+const questionOf = (safety: Safety, input: PolicyInput): PolicyQuestion => {
   const { tool, rules, args, targets, caller, stopped, quorate, approved, minimum } = input
   const taintedBy = safety.taint.taintedBy(taintContextOf(input))
   const context: PolicyContext = {

@@ -9,23 +9,23 @@ import { type AppError, errorText, messageOf, toAppError } from '../base/errors.
 import { parseKey } from '../base/keys.ts'
 import { splitKey, textIn } from '../base/sites.ts'
 import { findOwnTask } from '../cluster/proxmox/tasks/own-tasks.ts'
-import type { Outcome, Upid, Write } from '../cluster/proxmox/types.ts'
+import type { Upid, Write, WriteOutcome } from '../cluster/proxmox/types.ts'
 import type { Action, ActionStore } from './action-store.ts'
 import { runningResult } from './approval-flow.ts'
 import type { ActionTool, PreparedAction, ReadBack } from './define-tool.ts'
-import { describeEnding, describeFailedStart, type Ending, INTERRUPTED } from './outcome.ts'
+import { type ActionEnding, describeEnding, describeFailedStart, INTERRUPTED } from './outcome.ts'
 import type { Outputs } from './outputs.ts'
 import { toolNamed } from './registry.ts'
 import { siteOfArgs } from './site-arguments.ts'
 import type { SiteScopes } from './site-scopes.ts'
-import type { Result, ToolExecutorOptions, ToolSite } from './types.ts'
+import type { ExecutorResult, ToolExecutorOptions, ToolSite } from './types.ts'
 
 type Options = ToolExecutorOptions & {
   actions: ActionStore
   outputs: Outputs
   scopes: SiteScopes
   /** Called when the action has ended and its row is closed. */
-  onEnd(action: number, ending: Ending): void
+  onEnd(action: number, ending: ActionEnding): void
 }
 
 /** A busy node may miss the first request to cancel. */
@@ -58,7 +58,7 @@ export const createRunner = (options: Options) => {
     { proxmox }: ToolSite,
     { upid, outcome }: Write,
     signal: AbortSignal,
-  ): Promise<Outcome> => {
+  ): Promise<WriteOutcome> => {
     const onStop = () => void (upid && cancelTask({ proxmox, clock, log }, upid, closing.signal))
     if (signal.aborted) onStop()
     else signal.addEventListener('abort', onStop, { once: true })
@@ -86,9 +86,9 @@ export const createRunner = (options: Options) => {
   const finishAction = (
     action: Action,
     tool: ActionTool,
-    ending: Ending,
+    ending: ActionEnding,
     back: ReadBack | undefined,
-  ): Result => {
+  ): ExecutorResult => {
     const { state, isInDoubt, hasNotBegun, error: appError } = ending
     const { job, data, output, effect } = back ?? {}
     if (output) options.outputs.keep(action.id, output)
@@ -151,7 +151,7 @@ export const createRunner = (options: Options) => {
     tool: ActionTool,
     action: Action,
     prepared: PreparedAction,
-  ): Promise<Result> => {
+  ): Promise<ExecutorResult> => {
     const signal = stop.signal()
     const endFastPolling = tool.isQuiet
       ? undefined
@@ -248,7 +248,7 @@ const serviceIn = ({ args: { unit, container, application } }: Action): string |
   return typeof name === 'string' ? name : undefined
 }
 
-const internalError = (tool: ActionTool, action: Action, appError: AppError): Ending => ({
+const internalError = (tool: ActionTool, action: Action, appError: AppError): ActionEnding => ({
   state: 'unknown',
   text: `${tool.words.noun} of ${action.label}: outcome unknown. ${errorText(appError)}`,
   error: appError,

@@ -1,7 +1,7 @@
 /** Remembers which hosts and guests can run read-only commands in a sandbox. */
 import { type Clock, isWithin, minutes } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
-import { type Missing, missingFor, SANDBOX_CHECK } from '../cluster/ssh/check-sandbox.ts'
+import { missingFor, SANDBOX_CHECK, type SandboxLack } from '../cluster/ssh/check-sandbox.ts'
 import type { CommandResult } from './nodes/command-tool.ts'
 
 export type Sandboxes = {
@@ -13,7 +13,7 @@ export type Sandboxes = {
   missingAt(
     place: string,
     run: (words: string[], signal: AbortSignal) => Promise<CommandResult>,
-  ): Promise<Missing | undefined>
+  ): Promise<SandboxLack | undefined>
   /** The place is tested again on next use. */
   forget(place: string): void
 }
@@ -21,7 +21,7 @@ export type Sandboxes = {
 const RETRY_AFTER_MS = minutes(10)
 
 export const createSandboxes = ({ clock }: { clock: Pick<Clock, 'now'> }): Sandboxes => {
-  const known = new Map<string, { at: number; missing: Promise<Missing | undefined> }>()
+  const known = new Map<string, { at: number; missing: Promise<SandboxLack | undefined> }>()
   return {
     async missingAt(place, run) {
       const before = known.get(place)

@@ -29,7 +29,7 @@ import {
 import { whyHeld } from './held.ts'
 import { createSandboxes } from './sandboxes.ts'
 import { siteOfArgs, takeSite, withSiteArgument } from './site-arguments.ts'
-import type { Result, ToolExecutorOptions, ToolSite } from './types.ts'
+import type { ExecutorResult, ToolExecutorOptions, ToolSite } from './types.ts'
 
 type Args = Record<string, unknown>
 type Options = ToolExecutorOptions & { actions: ActionStore }
@@ -49,7 +49,7 @@ export type SiteScopes = {
   /** For the field `site` of results. */
   nameOf(tool: Tool, args: Args): string | undefined
   /** The result with its site, also in its text. */
-  naming(tool: Tool, args: Args, result: Result): Result
+  naming(tool: Tool, args: Args, result: ExecutorResult): ExecutorResult
   schemaOf(tool: Tool): object
 }
 

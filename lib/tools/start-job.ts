@@ -2,7 +2,7 @@
 import { seconds, sleep } from '../base/clock.ts'
 import type { JobState } from '../base/job.ts'
 import { paths } from '../base/urls.ts'
-import type { Outcome } from '../cluster/proxmox/types.ts'
+import type { WriteOutcome } from '../cluster/proxmox/types.ts'
 import type { JobSite } from '../jobs/steps/types.ts'
 import type { ClusterJobs, InputOf, KindName } from './cluster-jobs.ts'
 import { type OnBehalfOf, type PreparedAction, refusal, type ToolContext } from './define-tool.ts'
@@ -45,7 +45,7 @@ export const startsJob = <Name extends KindName>(
   const target = clusterJobs.targetOf(name, input)
   const open = clusterJobs.jobs.openOn(target)
   const givesWay = goesFirst && open && clusterJobs.jobs.canGiveWay(open)
-  const follow = async (id: number, closing?: AbortSignal): Promise<Outcome> => {
+  const follow = async (id: number, closing?: AbortSignal): Promise<WriteOutcome> => {
     const waited = sleep(context.clock, WAIT_MS, closing).catch(() => undefined)
     const ended = clusterJobs.jobs.ended(id)
     const job = await (awaitsEnd ? ended : Promise.race([ended, waited]))

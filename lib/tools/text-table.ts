@@ -8,7 +8,7 @@ import { age, bytes, percent } from '../base/format.ts'
 import { maskOutput } from '../base/mask/file.ts'
 import { alignColumns, cut } from '../base/output/columns.ts'
 import { harmless, quoted } from '../base/sanitize.ts'
-import type { Part, Use } from '../cluster/state/types.ts'
+import type { SourceStatus, Use } from '../cluster/state/types.ts'
 import type { ReadResult } from './define-tool.ts'
 
 /** Limits for tables and for logs. */
@@ -18,7 +18,7 @@ const MAX_ROWS = 60
 const MAX_CELL_WIDTH = 40
 
 /** `as of 3 s ago`, `STALE since 2 min: …`, `not known: …` */
-export const dataAge = ({ at, failure, limit }: Part, now: number): string => {
+export const dataAge = ({ at, failure, limit }: SourceStatus, now: number): string => {
   const why = failure && harmless([failure.text, failure.next].filter(Boolean).join(' '), 240)
   if (at === undefined) return why ? `not known: ${why}` : 'not read yet'
   const old = age(at, now)
@@ -33,7 +33,7 @@ export const formatUsage = (use: Use | undefined): string =>
 /** `22 %` */
 export const formatShare = (use: Use | undefined): string => percent(use && use.used / use.total)
 
-export type Table<Row> = {
+export type TextTable<Row> = {
   /** A title that ends in `#` is right-aligned. */
   titles: string[]
   rows: readonly Row[]
@@ -47,7 +47,7 @@ export type RenderedTable<Row> = { text: string; shown: readonly Row[] }
 /** Renders as many rows as fit, and counts the others. */
 export const renderTable = <Row>(
   head: readonly string[],
-  table: Table<Row>,
+  table: TextTable<Row>,
 ): RenderedTable<Row> => {
   const { titles, rows, cells, maxRows = MAX_ROWS } = table
   const shown = rows.slice(0, maxRows)

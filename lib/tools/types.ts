@@ -13,7 +13,7 @@ import type { Proxmox } from '../cluster/proxmox/client.ts'
 import type { Waker } from '../cluster/wake-on-lan/wake.ts'
 import type { Incidents } from '../incidents/incidents.ts'
 import type { Rights } from '../safety/accounts/rights.ts'
-import type { CardAnswer, OpenedCard, Person } from '../safety/approvals.ts'
+import type { ApprovingPerson, CardAnswer, OpenedCard } from '../safety/approvals.ts'
 import type { AuditLog } from '../safety/audit/audit-log.ts'
 import type { KillSwitch } from '../safety/kill-switch.ts'
 import type { Decision } from '../safety/policy.ts'
@@ -46,7 +46,7 @@ export type ToolRequest = {
   waitMs?: number | undefined
 }
 
-export type Result = {
+export type ExecutorResult = {
   state: 'done' | 'warnings' | 'failed' | 'refused' | 'running' | 'needs-approval'
   /** Id of the action. Read-only calls and refusals have none. */
   id?: number | undefined
@@ -67,7 +67,7 @@ export type Result = {
 /** What a call would do. */
 export type DryRun = {
   tool: string
-  site?: Result['site']
+  site?: ExecutorResult['site']
   label: string
   plan?: Plan | undefined
   verdict: Decision
@@ -78,7 +78,7 @@ export type DryRun = {
 
 export type ToolExecutor = {
   /** Runs a tool. Rejects only on an internal error; all other failures are results. */
-  call(request: ToolRequest): Promise<Result>
+  call(request: ToolRequest): Promise<ExecutorResult>
   /** The JSON schema of its arguments, with `cluster` where there are several sites. */
   schemaOf(tool: Tool): object
   /** Checks and plans a call without running it. Throws what reading the target throws. */
@@ -87,14 +87,14 @@ export type ToolExecutor = {
    * A person opens an approval card; the request is checked again. If its plan has changed, the card is
    * that of a new request. Throws `not-found`, `conflict`.
    */
-  open(id: number, person: Person): Promise<OpenedCard>
+  open(id: number, person: ApprovingPerson): Promise<OpenedCard>
   /** A person ticks or unticks the checkbox of a card, which makes a new request. Throws like `confirm`. */
   setOption(id: number, by: ConfirmingPerson['caller'], isOn: boolean): Promise<void>
   /**
    * A person confirms: checks the request again and runs it. Throws `not-found`, `conflict`,
    * `invalid`, and `forbidden` if this person may not approve it.
    */
-  confirm(id: number, person: ConfirmingPerson, answer: CardAnswer): Promise<Result>
+  confirm(id: number, person: ConfirmingPerson, answer: CardAnswer): Promise<ExecutorResult>
   /** Throws `not-found`, or `conflict` if the request has ended. */
   deny(id: number, by: Requester): void
   /** The action with its outcome, which can taint the reader. */

@@ -1,6 +1,6 @@
 /** Appearance of the pages on one device, kept in cookies so that the first paint is right. */
 import { getCookie } from 'hono/cookie'
-import { type Mode, modes } from '../../views/components/navigation.ts'
+import { type DisplayMode, modes } from '../../views/components/navigation.ts'
 import type { Ctx } from '../http/respond.ts'
 
 export const LOOK_COOKIE = 'mode'
@@ -16,7 +16,7 @@ export const sorts = {
 } as const
 
 /** The mode chosen on this device; undefined = follow the system. */
-export const lookOf = (c: Ctx): Mode | undefined => {
+export const lookOf = (c: Ctx): DisplayMode | undefined => {
   const kept = getCookie(c, LOOK_COOKIE)
   return modes.find((mode) => mode === kept)
 }

@@ -13,7 +13,7 @@ import { record } from '../http/audit-log.ts'
 import { statusOf } from '../http/errors.ts'
 import { bareName, createHostRule } from '../http/origin.ts'
 import { type Ctx, sendPage } from '../http/respond.ts'
-import { type Mistake, pageTypes, route } from '../http/route.ts'
+import { type FormMistake, pageTypes, route } from '../http/route.ts'
 import { readDone } from './parts.ts'
 
 const DONE = {
@@ -74,7 +74,7 @@ const change = {
   person: 'Only a person changes how Jarvis is reached.',
   duringSetup: true,
   response,
-  again({ c, error }: Mistake, app: AppContext) {
+  again({ c, error }: FormMistake, app: AppContext) {
     const page = hostsPage({ ...modelOf(app), fault: errorText(error) })
     return sendPage(c, app, { ...page, status: statusOf[error.kind] as 404 | 409 | 422 })
   },

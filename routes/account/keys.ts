@@ -10,7 +10,7 @@ import type { Key, Keys } from '../../lib/safety/accounts/tokens.ts'
 import type { Fresh } from '../../views/account/tokens.ts'
 import { neverCompress } from '../compress.ts'
 import type { AppContext } from '../context.ts'
-import { type Action, record } from '../http/audit-log.ts'
+import { type RouteAuditAction, record } from '../http/audit-log.ts'
 import { maybe, noFields, text } from '../http/fields.ts'
 import { baseForOtherDevices, baseOf, toPlainBase } from '../http/public-url.ts'
 import { personIn } from '../http/request.ts'
@@ -26,8 +26,8 @@ type Kind = {
   keys(app: AppContext): Keys
   one: string
   word: string
-  made: Action
-  revoked: Action
+  made: RouteAuditAction
+  revoked: RouteAuditAction
   fresh(c: Ctx, app: AppContext, secret: string, key: Key): Promise<Omit<Fresh, 'name' | 'secret'>>
 }
 

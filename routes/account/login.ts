@@ -3,7 +3,7 @@ import * as z from 'zod'
 import { type AppErrorKind, errorText } from '../../lib/base/errors.ts'
 import { timeOfDay } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { type Hour, type LoginPage, loginPage } from '../../views/account/login.ts'
+import { type LoginClock, type LoginPage, loginPage } from '../../views/account/login.ts'
 import { neverCompress } from '../compress.ts'
 import type { AppContext } from '../context.ts'
 import { record, recordRefusal } from '../http/audit-log.ts'
@@ -127,7 +127,7 @@ export const loginForm = (
 }
 
 /** The time and date on the login page. */
-export const hourOf = ({ clock, config }: Pick<AppContext, 'clock' | 'config'>): Hour => {
+export const hourOf = ({ clock, config }: Pick<AppContext, 'clock' | 'config'>): LoginClock => {
   const time = timeOfDay(clock.now(), config.timeZone)
   const [hour = '0', minute = '0'] = time.split(':')
   return { time, minute: Number(hour) * 60 + Number(minute) }

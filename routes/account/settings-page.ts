@@ -8,24 +8,24 @@ import { MIN_LENGTH } from '../../lib/safety/accounts/password.ts'
 import {
   type Section,
   type SettingsPage,
+  type SettingsTab,
   settingsJson,
   settingsPage,
-  type Tab,
 } from '../../views/account/settings.ts'
 import { neverCompress } from '../compress.ts'
 import type { AppContext } from '../context.ts'
 import { statusOf } from '../http/errors.ts'
 import { type Ctx, formOf, sendPage, sendUndeclaredJson, varies } from '../http/respond.ts'
-import type { Done, Mistake } from '../http/route.ts'
+import type { Done, FormMistake } from '../http/route.ts'
 import { isDense, KEYS_COOKIE, lookOf } from './appearance.ts'
 import { readDone } from './parts.ts'
 
 /** Shows the page with the form again, with the error. */
 export const formAgain =
   (form: Section) =>
-  ({ c, error }: Pick<Mistake, 'c' | 'error'>, app: AppContext) => {
+  ({ c, error }: Pick<FormMistake, 'c' | 'error'>, app: AppContext) => {
     const status = statusOf[error.kind] as 401 | 409 | 422 | 429
-    const tab: Tab = form === 'password' || form === 'sessions' ? 'profile' : form
+    const tab: SettingsTab = form === 'password' || form === 'sessions' ? 'profile' : form
     return showSettings(c, app, { tab, fault: { form, text: errorText(error) } }, status)
   }
 
@@ -66,7 +66,7 @@ const doneMessages: Record<string, string> = {
 export const ownPart = (
   c: Ctx,
   app: AppContext,
-  tab: Tab,
+  tab: SettingsTab,
   leftKeys: SettingsPage['leftKeys'] = [],
 ) => {
   const done = readDone(c, doneMessages, tab === 'profile' ? undefined : tab)

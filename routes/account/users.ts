@@ -15,7 +15,7 @@ import { noFields, onlyNext } from '../http/fields.ts'
 import { baseOf } from '../http/public-url.ts'
 import { backTo, callerIn, idFrom, personIn } from '../http/request.ts'
 import { type Ctx, formOf, type JsonOf, sendJson, sendPage } from '../http/respond.ts'
-import { type Done, type Mistake, pageTypes, route } from '../http/route.ts'
+import { type Done, type FormMistake, pageTypes, route } from '../http/route.ts'
 import { demandPassword, ownPassword } from './demand-password.ts'
 import { readDone } from './parts.ts'
 import * as schemas from './schemas.ts'
@@ -68,7 +68,7 @@ const pageOf = (c: Ctx, { auth, clock, config }: AppContext): UsersPage => {
   }
 }
 
-type AMistake = Pick<Mistake, 'c' | 'error'> & { params: { id?: string } }
+type AMistake = Pick<FormMistake, 'c' | 'error'> & { params: { id?: string } }
 
 /** The page again with the form and its mistake. */
 const again =

@@ -3,7 +3,7 @@
 import { days } from '../../lib/base/clock.ts'
 import { dayName } from '../../lib/base/format.ts'
 import { hasSeveralSites } from '../../lib/cluster/sites/rows.ts'
-import type { Message } from '../../lib/incidents/alerts/types.ts'
+import type { AlertMessage } from '../../lib/incidents/alerts/types.ts'
 import { withoutLogLines } from '../../lib/incidents/problems/log-evidence.ts'
 import { incidentMail, RECENT_DAYS } from '../../views/alerts/incident-mail.ts'
 import { type MailPlace, messageMail } from '../../views/alerts/mail.ts'
@@ -27,7 +27,7 @@ export const mailPlace = (
 
 export const createMailHtml =
   (app: MailContext) =>
-  (message: Message, base: string | undefined): string => {
+  (message: AlertMessage, base: string | undefined): string => {
     const { incidents, clock, config } = app
     const place = mailPlace(app, base)
     const incident = message.incident === undefined ? undefined : incidents.find(message.incident)

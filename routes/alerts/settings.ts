@@ -10,7 +10,7 @@ import { NO_RECIPIENT } from '../../lib/incidents/alerts/channels/telegram.ts'
 import { missingSecretOf } from '../../lib/incidents/alerts/missing-secrets.ts'
 import { PUBLIC_CHANNEL } from '../../lib/incidents/alerts/public-channels.ts'
 import { isSecretOf, secretNameOf } from '../../lib/incidents/alerts/secret-fields.ts'
-import { type ChannelSettings, type Topic, topics } from '../../lib/incidents/alerts/types.ts'
+import { type AlertTopic, type ChannelSettings, topics } from '../../lib/incidents/alerts/types.ts'
 import { qrCode } from '../../lib/safety/accounts/factors/qr-code.ts'
 import type { ShownPairing } from '../../views/alerts/pairing.ts'
 import { type AlertsPage, alertsJson, alertsPage } from '../../views/alerts/settings.ts'
@@ -24,7 +24,7 @@ import { maybe, noFields, text } from '../http/fields.ts'
 import { baseForOtherDevices, baseOf } from '../http/public-url.ts'
 import { callerIn, idFrom, isPerson } from '../http/request.ts'
 import { type Ctx, formOf, type JsonOf, sendPage } from '../http/respond.ts'
-import { type Done, type Mistake, pageTypes, route } from '../http/route.ts'
+import { type Done, type FormMistake, pageTypes, route } from '../http/route.ts'
 import * as schemas from './schemas.ts'
 import { thisDevice } from './this-device.ts'
 
@@ -149,7 +149,7 @@ const change = {
 
 const again =
   (form: (path: string) => string) =>
-  async ({ c, error, typed }: Mistake, app: AppContext) =>
+  async ({ c, error, typed }: FormMistake, app: AppContext) =>
     sendPage(c, app, {
       ...alertsPage(
         await modelOf(c, app, { fault: { form: form(c.req.path), text: errorText(error) }, typed }),
@@ -249,7 +249,7 @@ export const save = route(
 )
 
 /** Which topics a channel gets: the boxes `critical-3`, `report-3` … that are checked. */
-const chosenTopics = (fields: Fields, channel: number): Topic[] =>
+const chosenTopics = (fields: Fields, channel: number): AlertTopic[] =>
   topics.filter((topic) => fields[`${topic}-${channel}`] !== undefined)
 
 export const chooseTopics = route(

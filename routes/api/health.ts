@@ -5,7 +5,11 @@ import { isFresh } from '../../lib/base/clock.ts'
 import { age } from '../../lib/base/format.ts'
 import { DEFAULT_SITE } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { breakerWords, levelWords, type Safety } from '../../views/components/automation-badge.ts'
+import {
+  breakerWords,
+  levelWords,
+  type SafetyBadge,
+} from '../../views/components/automation-badge.ts'
 import { stateOfSite } from '../../views/sites/state.ts'
 import type { AppContext } from '../context.ts'
 import { formOf, sendJson, sendText, varies } from '../http/respond.ts'
@@ -87,7 +91,7 @@ const reasonsOf = (app: AppContext): Reason[] => {
 }
 
 /** A low automation level does not affect readiness either. */
-const safetyReasons = (s: Safety): Reason[] => [
+const safetyReasons = (s: SafetyBadge): Reason[] => [
   { name: 'level', ok: true, text: `${levelWords(s)}.` },
   { name: 'breaker', ok: true, text: breakerWords(s) },
   {

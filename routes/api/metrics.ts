@@ -9,21 +9,21 @@ import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.t
 import { backupServerMetrics } from '../backup-servers/metrics.ts'
 import { backupMetrics } from '../backups/metrics.ts'
 import { checkMetrics } from '../checks/metrics.ts'
-import type { AppContext, Env } from '../context.ts'
+import type { AppContext, HttpEnv } from '../context.ts'
 import { type Ctx, sendFile } from '../http/respond.ts'
 import { route } from '../http/route.ts'
 import {
-  type Labels,
-  type Metric,
+  type MetricLabels,
+  type MetricSample,
   metric,
-  type Sample,
+  type PrometheusMetric,
   tally,
   written,
 } from './prometheus-format.ts'
 
 export type Metrics = {
   /** Counts requests by route, not by path, because clients could invent any number of paths. */
-  count: MiddlewareHandler<Env>
+  count: MiddlewareHandler<HttpEnv>
   /** `GET /metrics` */
   show(c: Ctx): Response
 }
@@ -86,7 +86,7 @@ const createMetrics = (app: AppContext): Metrics => {
   }
 }
 
-const problemMetric = ({ incidents }: AppContext): Metric => {
+const problemMetric = ({ incidents }: AppContext): PrometheusMetric => {
   const severities = ['info', 'warn', 'crit'] as const
   const problems = incidents.problems()
   return metric(
@@ -94,7 +94,10 @@ const problemMetric = ({ incidents }: AppContext): Metric => {
     'gauge',
     'Problems that Jarvis sees now, by severity.',
     severities.map(
-      (severity): Sample => [{ severity }, problems.filter((p) => p.severity === severity).length],
+      (severity): MetricSample => [
+        { severity },
+        problems.filter((p) => p.severity === severity).length,
+      ],
     ),
   )
 }
@@ -103,7 +106,7 @@ const problemMetric = ({ incidents }: AppContext): Metric => {
 const methodOf = (method: string) =>
   ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS'].includes(method) ? method : 'other'
 
-const jarvis = (app: AppContext, startedAt: number): Metric[] => {
+const jarvis = (app: AppContext, startedAt: number): PrometheusMetric[] => {
   const { rss, heapUsed } = process.memoryUsage()
   const { user, system } = process.cpuUsage()
   const info = { version: app.version, mode: app.config.mode }
@@ -117,9 +120,9 @@ const jarvis = (app: AppContext, startedAt: number): Metric[] => {
   ]
 }
 
-const streams = ({ live }: AppContext): Metric[] => {
+const streams = ({ live }: AppContext): PrometheusMetric[] => {
   const { byForm, stalled, updates, dropped } = live.counts()
-  const forms = Object.entries(byForm).map(([form, n]): Sample => [{ form }, n])
+  const forms = Object.entries(byForm).map(([form, n]): MetricSample => [{ form }, n])
   return [
     metric('jarvis_live_viewers', 'gauge', 'Open streams.', forms),
     metric('jarvis_live_stalled', 'gauge', 'Streams whose client does not read.', stalled),
@@ -134,13 +137,13 @@ const streams = ({ live }: AppContext): Metric[] => {
 }
 
 /** Series of the site without an id have no label `site`, so they stay the same when another is added. */
-const siteMetrics = (snapshot: ClusterSnapshot, now: number): Metric[] => {
+const siteMetrics = (snapshot: ClusterSnapshot, now: number): PrometheusMetric[] => {
   const [first = [], ...others] = eachSite(snapshot).map((one) => {
     const site = one.sites?.[0]?.id
     return clusterMetrics(one, now).map((gauge) => ({
       ...gauge,
       samples: gauge.samples.map(
-        ([labels, value]): Sample => [{ ...labels, ...(site && { site }) }, value],
+        ([labels, value]): MetricSample => [{ ...labels, ...(site && { site }) }, value],
       ),
     }))
   })
@@ -150,27 +153,27 @@ const siteMetrics = (snapshot: ClusterSnapshot, now: number): Metric[] => {
   }))
 }
 
-const clusterMetrics = (snapshot: ClusterSnapshot, now: number): Metric[] => {
+const clusterMetrics = (snapshot: ClusterSnapshot, now: number): PrometheusMetric[] => {
   const { nodes, guests, storages, cluster } = snapshot
   const parts = Object.entries(snapshot.parts)
-  const gauge = (name: string, help: string, samples: Sample[] | number | undefined) =>
+  const gauge = (name: string, help: string, samples: MetricSample[] | number | undefined) =>
     metric(`jarvis_${name}`, 'gauge', help, samples)
-  const node = (n: NodeState): Labels => ({ node: n.name })
-  const guest = (g: ClusterSnapshot['guests'][number]): Labels => ({
+  const node = (n: NodeState): MetricLabels => ({ node: n.name })
+  const guest = (g: ClusterSnapshot['guests'][number]): MetricLabels => ({
     vmid: g.vmid,
     name: g.name,
     node: g.node,
   })
-  const store = (s: ClusterSnapshot['storages'][number]): Labels => ({ storage: s.id })
+  const store = (s: ClusterSnapshot['storages'][number]): MetricLabels => ({ storage: s.id })
   const { resources, status } = snapshot.parts
   const fresh = isFresh(resources, now)
   // Without a fresh reading there is no sample, so that Prometheus shows a gap instead of an old
   // value.
   const ofEach = <T>(
     rows: T[],
-    labels: (row: T) => Labels,
+    labels: (row: T) => MetricLabels,
     value: (row: T) => number | undefined,
-  ) => (fresh ? rows.map((row): Sample => [labels(row), value(row)]) : [])
+  ) => (fresh ? rows.map((row): MetricSample => [labels(row), value(row)]) : [])
   const quorate =
     cluster.quorate === undefined || !isFresh(status, now) ? undefined : Number(cluster.quorate)
   return [
@@ -250,5 +253,9 @@ const clusterMetrics = (snapshot: ClusterSnapshot, now: number): Metric[] => {
 const upOf = ({ reach }: NodeState) =>
   reach === 'unknown' ? undefined : Number(reach === 'online')
 
-const counted = <K extends string>(values: string[], key: K, rows: Record<K, string>[]): Sample[] =>
+const counted = <K extends string>(
+  values: string[],
+  key: K,
+  rows: Record<K, string>[],
+): MetricSample[] =>
   values.map((value) => [{ [key]: value }, rows.filter((r) => r[key] === value).length])

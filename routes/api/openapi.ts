@@ -2,7 +2,7 @@
 
 import * as z from 'zod'
 import { cookieName } from '../http/cookies.ts'
-import type { MediaType, Method, Route } from '../http/route.ts'
+import type { MediaType, Route, RouteMethod } from '../http/route.ts'
 import { failure } from '../http/schemas.ts'
 
 type Schema = Record<string, unknown> & {
@@ -42,7 +42,7 @@ export const describeSite = (version: string, routes: readonly Route[]) => {
   }
 }
 
-const operation = (route: Route, method: Method) => ({
+const operation = (route: Route, method: RouteMethod) => ({
   operationId: idOf(method, route.path),
   summary: route.summary,
   'x-scope': route.scope,
@@ -62,7 +62,7 @@ const operation = (route: Route, method: Method) => ({
   responses: { ...answerOf(route), ...refusalsOf(route, method), ...outcomesOf(route) },
 })
 
-const idOf = (method: Method, path: string) =>
+const idOf = (method: RouteMethod, path: string) =>
   `${method}${path.replace(/[:/.-]+(\w)/g, (_, c: string) => c.toUpperCase()).replace(/\W/g, '') || 'Home'}`
 
 const securityOf = ({ scope, person }: Route) => {
@@ -119,7 +119,7 @@ const textsOf = (types: readonly MediaType[]) =>
 const jsonOf = (schema: object) => ({ 'application/json': { schema } })
 
 /** Responses that follow from the declaration: redirects of forms, and errors of each check. */
-const refusalsOf = ({ scope, path, params, query, body, movedTo }: Route, method: Method) => {
+const refusalsOf = ({ scope, path, params, query, body, movedTo }: Route, method: RouteMethod) => {
   const isForm = method === 'post' && !/^\/(api|v1|mcp)\b/.test(path)
   return {
     ...(movedTo && { 302: { description: 'Browsers are sent to the page that shows this.' } }),

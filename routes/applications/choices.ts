@@ -4,7 +4,7 @@ import { AppError } from '../../lib/base/errors.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { toWebAddress } from '../../lib/cluster/applications/address.ts'
-import type { Choice } from '../../lib/cluster/applications/choices.ts'
+import type { ApplicationChoice } from '../../lib/cluster/applications/choices.ts'
 import type { JudgedApplication } from '../../lib/cluster/applications/types.ts'
 import { shown } from '../../views/components/safe-text.ts'
 import type { AppContext } from '../context.ts'
@@ -23,7 +23,7 @@ const LONGEST_NAME = 60
 const requireNoMute = (
   { incidents }: AppContext,
   { id }: JudgedApplication,
-  choice: Choice,
+  choice: ApplicationChoice,
 ): void => {
   if (choice.is === 'settings') return
   const keys = [id, choice.is === 'join' ? choice.other : id].map((one) =>
@@ -34,10 +34,10 @@ const requireNoMute = (
 }
 
 const choose = <Body extends Record<string, string | boolean | undefined>>(
-  verb: Choice['is'],
+  verb: ApplicationChoice['is'],
   summary: string,
   body: () => z.ZodType<Body>,
-  toChoice: (body: Body, application: JudgedApplication) => Choice,
+  toChoice: (body: Body, application: JudgedApplication) => ApplicationChoice,
 ): Route =>
   route(
     {

@@ -9,7 +9,7 @@ import { findRepaired } from '../../lib/incidents/application-mutes.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { findOrigin } from '../../lib/jobs/trials/origin.ts'
 import { SHOWN_DAYS } from '../../views/applications/availability.ts'
-import type { Past } from '../../views/applications/history.ts'
+import type { ApplicationPast } from '../../views/applications/history.ts'
 import { linkHome } from '../../views/applications/tiles.ts'
 import type { AppContext } from '../context.ts'
 
@@ -22,7 +22,7 @@ export const isIncidentOf = (application: JudgedApplication, incident: Incident)
   return findRepaired([application], { ...incident, id: incident.problem }) !== undefined
 }
 
-export const readPast = (app: AppContext, application: JudgedApplication): Past => {
+export const readPast = (app: AppContext, application: JudgedApplication): ApplicationPast => {
   const { site, machine, checks, services } = application
   const objects = [
     ...(machine ? [keyIn(site, machine)] : []),

@@ -6,7 +6,7 @@ import { refIn } from '../../lib/base/sites.ts'
 import type { JudgedApplication } from '../../lib/cluster/applications/types.ts'
 import type { ServiceState } from '../../lib/cluster/changes/services/types.ts'
 import { listWaysBack } from '../../lib/jobs/versions/ways-back.ts'
-import type { Protection } from '../../views/applications/protection.ts'
+import type { ProtectionView } from '../../views/applications/protection.ts'
 import { createJudge } from '../backups/judge.ts'
 import type { AppContext } from '../context.ts'
 
@@ -26,7 +26,7 @@ const selectUsed = (mounts: readonly string[], services: readonly ServiceState[]
 export const readProtection = (
   app: AppContext,
   application: JudgedApplication,
-): Protection | undefined => {
+): ProtectionView | undefined => {
   const { site, machine } = application
   if (!machine) return undefined
   const { changes, inventory } = app.sites.of(site)

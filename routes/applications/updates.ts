@@ -7,7 +7,7 @@ import type { JudgedApplication } from '../../lib/cluster/applications/types.ts'
 import type { LeftImage } from '../../lib/jobs/updates/images/types.ts'
 import type { AppUpdates } from '../../views/applications/update.ts'
 import { groupBy } from '../../views/jarvis/group-by.ts'
-import { type Entry, entriesOf } from '../../views/updates/entries.ts'
+import { entriesOf, type UpdateEntry } from '../../views/updates/entries.ts'
 import type { AppContext } from '../context.ts'
 import { updatesIn } from '../updates/waiting.ts'
 
@@ -60,7 +60,7 @@ export const createUpdateFinder = (
     const isOwn = createMatcher(app, application)
     const neighbours = app.applications.of(site, machine)
     // A community script installs one application, which comes before its database.
-    const isUpdatedBy = ({ title }: Entry): boolean => {
+    const isUpdatedBy = ({ title }: UpdateEntry): boolean => {
       const found = neighbours.map((one) => ({ ...one, name: one.foundName ?? one.name }))
       const [meant = found.length === 1 ? found[0] : undefined] = listByName(found, title)
       return meant?.id === id

@@ -1,6 +1,6 @@
 /** The CPU and memory of an application, from the looks into its machine. It reads nothing anew. */
 import type { JudgedApplication } from '../../lib/cluster/applications/types.ts'
-import type { Owner, UsageSample } from '../../lib/cluster/inside/types.ts'
+import type { ServiceOwner, UsageSample } from '../../lib/cluster/inside/types.ts'
 import { findMachine } from '../../lib/cluster/state/machines.ts'
 import type { AppUsage, Measure } from '../../views/applications/usage.ts'
 import type { RouteServices } from '../context.ts'
@@ -53,7 +53,7 @@ export const readUsage = (
   const running = insides?.of(key)?.usage?.services ?? []
   const toShare = (sample: UsageSample | undefined): number | undefined =>
     sample?.cpu === undefined || !cores ? undefined : Math.min(1, sample.cpu / cores)
-  const readPart = ({ kind, name }: Owner): AppUsage['parts'][number] => {
+  const readPart = ({ kind, name }: ServiceOwner): AppUsage['parts'][number] => {
     const found = running.find((one) => one.kind === kind && one.name === name)
     const cpu = found && toShare(insides?.usageOf(key, [found]).at(-1))
     return { kind, name, cpu, memory: found?.memory }

@@ -2,7 +2,7 @@
 import * as z from 'zod'
 import { AppError } from '../../lib/base/errors.ts'
 import { type BackupAction, backupActions, paths } from '../../lib/base/urls.ts'
-import { faultText, type Refused } from '../../views/backups/forms.ts'
+import { faultText, type RefusedBackupForm } from '../../views/backups/forms.ts'
 import { guestBackupsPage } from '../../views/backups/guest.ts'
 import { backupsPage } from '../../views/backups/overview.ts'
 import { actionOutcomes, answerAction, guestArgs, patienceFor } from '../cluster/actions.ts'
@@ -33,7 +33,7 @@ const repeated = () =>
     .optional()
     .meta({ description: 'Repeated in a form' })
 
-const tickedIn = ({ vmid, skipCheck }: Record<string, unknown>): Refused['ticked'] => ({
+const tickedIn = ({ vmid, skipCheck }: Record<string, unknown>): RefusedBackupForm['ticked'] => ({
   vmid: [vmid].flat().filter((one) => typeof one === 'string'),
   skipCheck: [skipCheck].flat().filter((one) => typeof one === 'string'),
 })

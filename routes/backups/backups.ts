@@ -36,7 +36,7 @@ import {
   backupsText,
 } from '../../views/backups/overview.ts'
 import { judged } from '../../views/checks/state.ts'
-import type { BackupFile } from '../../views/cluster/guest.ts'
+import type { GuestBackupRow } from '../../views/cluster/guest.ts'
 import { readServers } from '../backup-servers/servers.ts'
 import { guestArgs } from '../cluster/actions.ts'
 import { backupsOf } from '../cluster/guest.ts'
@@ -188,7 +188,7 @@ export const list = route(
   },
 )
 
-const listed = (one: BackupFile): ListedBackup => {
+const listed = (one: GuestBackupRow): ListedBackup => {
   const state = one.verified === 'failed' ? 'corrupt' : one.verified ? 'verified' : 'complete'
   return {
     ...{

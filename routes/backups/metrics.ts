@@ -4,7 +4,12 @@ import { backupCondition } from '../../lib/cluster/backups/condition.ts'
 import { partsOf } from '../../lib/cluster/sites/rows.ts'
 import type { BackupState } from '../../lib/cluster/state/types.ts'
 import { standardOf } from '../../views/panels/backups.ts'
-import { type Labels, type Metric, metric, type Sample } from '../api/prometheus-format.ts'
+import {
+  type MetricLabels,
+  type MetricSample,
+  metric,
+  type PrometheusMetric,
+} from '../api/prometheus-format.ts'
 import { extraOf } from '../cluster/panel-data.ts'
 import type { AppContext } from '../context.ts'
 
@@ -30,11 +35,11 @@ export const judgeBackupAges = (app: AppContext): Row[] => {
 }
 
 /** These are the labels of the other series of a guest, so that queries can join them. */
-const labelsOf = ({ vmid, name, node, site }: Row): Labels =>
+const labelsOf = ({ vmid, name, node, site }: Row): MetricLabels =>
   site ? { vmid, name, node, site } : { vmid, name, node }
 
 /** The series are per guest, because one per backup would add new ones every night. */
-export const backupMetrics = (app: AppContext): Metric[] => {
+export const backupMetrics = (app: AppContext): PrometheusMetric[] => {
   const rows = judgeBackupAges(app)
   const tests = new Map(app.sites.all.map(({ id }) => [id, app.records.tests.latest(id)]))
   const gauge = (name: string, help: string, read: (row: Row) => number | boolean | undefined) =>
@@ -42,7 +47,7 @@ export const backupMetrics = (app: AppContext): Metric[] => {
       `jarvis_guest_${name}`,
       'gauge',
       help,
-      rows.map((row): Sample => {
+      rows.map((row): MetricSample => {
         const value = read(row)
         return [labelsOf(row), typeof value === 'boolean' ? Number(value) : value]
       }),

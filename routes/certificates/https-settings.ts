@@ -10,11 +10,11 @@ import { hostsPart } from '../account/hosts.ts'
 import { readDone } from '../account/parts.ts'
 import { secretsPart } from '../account/secrets.ts'
 import type { AppContext } from '../context.ts'
-import { type Action, record } from '../http/audit-log.ts'
+import { type RouteAuditAction, record } from '../http/audit-log.ts'
 import { statusOf } from '../http/errors.ts'
 import { noFields } from '../http/fields.ts'
 import { type Ctx, sendPage } from '../http/respond.ts'
-import { type Done, type Mistake, pageTypes, route } from '../http/route.ts'
+import { type Done, type FormMistake, pageTypes, route } from '../http/route.ts'
 
 const doneMessages: Record<string, string> = {
   authority: 'There is a new authority. Install it on each device.',
@@ -86,7 +86,7 @@ const change = (what: Parameters<typeof paths.httpsAction>[0]) =>
     duringSetup: true,
     response: state,
     outcomes: { 409: 'Jarvis uses another certificate.' },
-    again({ c, error }: Mistake, app: AppContext) {
+    again({ c, error }: FormMistake, app: AppContext) {
       const page = httpsPage(modelOf(c, app, { fault: errorText(error) }))
       return sendPage(c, app, { ...page, status: statusOf[error.kind] as 409 | 422 })
     },
@@ -96,7 +96,7 @@ const answer = (
   c: Ctx,
   app: AppContext,
   done: string,
-  action: Action,
+  action: RouteAuditAction,
 ): [string, Done<ReturnType<typeof asJson>>] => {
   record(c, app, action, 'done')
   return [`${paths.https()}?done=${done}`, { json: () => asJson(modelOf(c, app)) }]

@@ -22,7 +22,7 @@ import { statusOf } from '../http/errors.ts'
 import { maybeWhole, noFields, text } from '../http/fields.ts'
 import { callerIn, idFrom } from '../http/request.ts'
 import { type Ctx, formOf, type JsonOf, sendFile, sendPage } from '../http/respond.ts'
-import { type Done, type Mistake, pageTypes, route } from '../http/route.ts'
+import { type Done, type FormMistake, pageTypes, route } from '../http/route.ts'
 import { taintOfConversation } from '../safety/taint-token.ts'
 import { withVoice } from '../voice/with-voice.ts'
 import { emptyConversation } from './latest.ts'
@@ -236,9 +236,9 @@ const begin = (c: Ctx, app: AppContext, done: Finish, { text, input, conversatio
 const again = (
   c: Ctx,
   app: AppContext,
-  error: Mistake['error'],
+  error: FormMistake['error'],
   page: (fault: Fault) => ReturnType<typeof chatPage>,
-  { text = '', input }: Mistake['typed'],
+  { text = '', input }: FormMistake['typed'],
 ) => {
   if (error.kind === 'not-found') throw error
   const fault = { text, mistake: error.message }

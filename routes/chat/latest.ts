@@ -1,15 +1,15 @@
 /** The last turns of a conversation, and the text of an empty one. */
 
 import { html } from 'hono/html'
-import type { Owner } from '../../lib/assistant/chat/chat.ts'
+import type { ConversationOwner } from '../../lib/assistant/chat/chat.ts'
 import { type Caller, covers } from '../../lib/safety/accounts/auth.ts'
-import type { LogView } from '../../views/components/chat-turn.ts'
+import type { ChatLogView } from '../../views/components/chat-turn.ts'
 import { says } from '../../views/components/panel.ts'
 import type { Html } from '../../views/layout.ts'
 import type { AppContext } from '../context.ts'
 import { type ConversationContext, turnView } from './turn-view.ts'
 
-export type ConversationPart = LogView & {
+export type ConversationPart = ChatLogView & {
   title?: string /** How many turns are shown. */
   most?: number
 }
@@ -20,7 +20,7 @@ export type ConversationPart = LogView & {
  */
 export const conversationOf = (
   app: ConversationContext & Pick<AppContext, 'chat'>,
-  owner: Owner,
+  owner: ConversationOwner,
   conversationId: number | undefined,
   most: number,
 ): ConversationPart => {

@@ -9,9 +9,14 @@ import { tierNames, tiers, UNDO_MS } from '../../lib/assistant/memory/tiers.ts'
 import type { AppError } from '../../lib/base/errors.ts'
 import { encode } from '../../lib/base/output/encode.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { type Editor, type Entry, rememberable, type Tier } from '../../lib/tools/memory/entries.ts'
+import {
+  type Editor,
+  type MemoryEntry,
+  type MemoryTier,
+  rememberable,
+} from '../../lib/tools/memory/entries.ts'
 import { type MemoryPage, memoryPage, type Shelf } from '../../views/chat/memory.ts'
-import type { Fault } from '../../views/chat/memory-edit.ts'
+import type { MemoryFormErrors } from '../../views/chat/memory-edit.ts'
 import {
   type MemoryEntryPage,
   memoryEntryPage,
@@ -19,12 +24,12 @@ import {
 } from '../../views/chat/memory-entry.ts'
 import { entriesOf, memoryText } from '../../views/chat/memory-text.ts'
 import type { AppContext } from '../context.ts'
-import { type Action, record } from '../http/audit-log.ts'
+import { type RouteAuditAction, record } from '../http/audit-log.ts'
 import { statusOf } from '../http/errors.ts'
 import { maybe, maybeWhole, noFields, text } from '../http/fields.ts'
 import { idFrom, isPerson, personIn } from '../http/request.ts'
 import { type Ctx, type JsonOf, sendFile, sendJson, sendPage, sendText } from '../http/respond.ts'
-import { type Done, type Mistake, pageTypes, route } from '../http/route.ts'
+import { type Done, type FormMistake, pageTypes, route } from '../http/route.ts'
 import * as schemas from './schemas.ts'
 
 /** Most entries per tier on the overview, per page of one tier, and per search. */
@@ -107,7 +112,7 @@ const inline = (c: Ctx, as: string) =>
   c.header('Content-Disposition', `inline; filename="memory.${as}"`)
 
 /** The memory page, limited to the number of entries that it shows. */
-const pageOf = (c: Ctx, app: AppContext, search: Search, fault?: Fault): MemoryPage => {
+const pageOf = (c: Ctx, app: AppContext, search: Search, fault?: MemoryFormErrors): MemoryPage => {
   const page = wholeOf(c, app, search, fault)
   const { tier, before = Number.POSITIVE_INFINITY } = page.request
   const shelves = page.shelves.map((shelf) => {
@@ -117,12 +122,12 @@ const pageOf = (c: Ctx, app: AppContext, search: Search, fault?: Fault): MemoryP
   return { ...page, shelves }
 }
 
-const wholeOf = (c: Ctx, app: AppContext, search: Search, fault?: Fault): MemoryPage => {
+const wholeOf = (c: Ctx, app: AppContext, search: Search, fault?: MemoryFormErrors): MemoryPage => {
   const { memory } = app
   const { q, tier, before } = search
   const request = { q: q?.trim() ? q : undefined, tier, before }
   const all = memory.listAll()
-  const isWanted = (e: Entry) => request.tier === undefined || e.tier === request.tier
+  const isWanted = (e: MemoryEntry) => request.tier === undefined || e.tier === request.tier
   const shelves = tierNames.flatMap((tier): Shelf[] => {
     const entries = all.filter((e) => e.tier === tier && isWanted(e))
     const { title, what } = tiers[tier]
@@ -138,7 +143,10 @@ const wholeOf = (c: Ctx, app: AppContext, search: Search, fault?: Fault): Memory
     total: all.length,
     forgotten: memory.forgotten(),
     undoMs: UNDO_MS,
-    titles: Object.fromEntries(tierNames.map((t) => [t, tiers[t].title])) as Record<Tier, string>,
+    titles: Object.fromEntries(tierNames.map((t) => [t, tiers[t].title])) as Record<
+      MemoryTier,
+      string
+    >,
     may: isPerson(c),
     fault,
   }
@@ -169,7 +177,12 @@ export const show = route(
   },
 )
 
-const entryPageOf = (c: Ctx, app: AppContext, id: number, fault?: Fault): MemoryEntryPage => {
+const entryPageOf = (
+  c: Ctx,
+  app: AppContext,
+  id: number,
+  fault?: MemoryFormErrors,
+): MemoryEntryPage => {
   const { memory } = app
   const entry = memory.find(id)
   return {
@@ -280,8 +293,8 @@ const button = (action: 'pin' | 'verify' | 'forget' | 'restore', refused: string
 const act = (
   c: Ctx,
   app: AppContext,
-  what: Action,
-  work: (memory: Memory, who: Editor) => Entry,
+  what: RouteAuditAction,
+  work: (memory: Memory, who: Editor) => MemoryEntry,
 ): [string, Done<JsonOf<typeof schemas.entry>>] => {
   const entry = work(app.memory, personIn(c))
   record(c, app, what, 'done', { id: entry.id })
@@ -336,20 +349,23 @@ export const restore = route(
 )
 
 const savedEntry = (
-  entry: Entry,
+  entry: MemoryEntry,
   status: 200 | 201 = 200,
 ): [string, Done<JsonOf<typeof schemas.entry>>] => [
   entry.forgotten ? paths.memory() : `${paths.memory()}#memory-${entry.id}`,
   { json: () => encode(schemas.entry, fieldsOf(entry)), status },
 ]
 
-const faultOf = ({ message, details = {} }: AppError, typed: Mistake['typed']): Fault => ({
+const faultOf = (
+  { message, details = {} }: AppError,
+  typed: FormMistake['typed'],
+): MemoryFormErrors => ({
   message,
   details,
   typed,
 })
 
-const fieldsOf = (entry: Entry) => ({
+const fieldsOf = (entry: MemoryEntry) => ({
   ...entry,
   made: entry.madeAt,
   made_by: entry.madeBy,

@@ -2,7 +2,7 @@
 
 import * as z from 'zod'
 import { cloudProviders, localPresets } from '../../lib/assistant/llm/providers/registry.ts'
-import type { Changes } from '../../lib/base/config/edit-file.ts'
+import type { ConfigChanges } from '../../lib/base/config/edit-file.ts'
 import type { ModelsConfig } from '../../lib/base/config/model-settings.ts'
 import { claudeDefaults, localAt } from '../../lib/base/config/schema.ts'
 import { AppError } from '../../lib/base/errors.ts'
@@ -34,23 +34,26 @@ export const modelForm = () =>
   })
 type Form = z.infer<ReturnType<typeof modelForm>>
 
-export type Connection = {
+export type ModelConnection = {
   /** The changed settings with a key; undefined stands for the stored one. */
   settings(apiKey?: string): ModelsConfig
-  changes: Changes
+  changes: ConfigChanges
   /** The name of its key in the secret store. */
   secret: string
 }
 
 /** `now`: the settings in use. Throws `invalid`. */
-export const connectionOf = (form: Form, now: ModelsConfig): Connection => {
+export const connectionOf = (form: Form, now: ModelsConfig): ModelConnection => {
   if (localPresets.some(({ name }) => name === form.preset)) return localConnection(form, now)
   return form.preset === 'claude' ? claudeConnection(form, now) : cloudConnection(form, now)
 }
 
-const claudeConnection = ({ model, priceIn, priceOut }: Form, now: ModelsConfig): Connection => {
+const claudeConnection = (
+  { model, priceIn, priceOut }: Form,
+  now: ModelsConfig,
+): ModelConnection => {
   const claude = { ...claudeDefaults, ...now.claude }
-  const changes: Changes = now.cloud ? { 'llm.cloud': undefined } : {}
+  const changes: ConfigChanges = now.cloud ? { 'llm.cloud': undefined } : {}
   const complex = model?.trim() || claude.models.complex
   const hasPrice = Boolean(priceIn || priceOut)
   // The name of a model with a price becomes a key of the file.
@@ -75,7 +78,7 @@ const claudeConnection = ({ model, priceIn, priceOut }: Form, now: ModelsConfig)
 const localConnection = (
   { url = '', model, contextTokens }: Form,
   now: ModelsConfig,
-): Connection => {
+): ModelConnection => {
   const defaults = localAt(url.trim())
   if (!defaults || new URL(defaults.url).password)
     throw new AppError('invalid', 'Enter an address such as http://192.168.1.60:8080.')
@@ -87,7 +90,7 @@ const localConnection = (
   }
 }
 
-const cloudConnection = (form: Form, { cloud }: ModelsConfig): Connection => {
+const cloudConnection = (form: Form, { cloud }: ModelsConfig): ModelConnection => {
   const { preset: provider, contextTokens } = form
   const model = form.model?.trim()
   if (!model) throw new AppError('invalid', 'Enter the name of the model.')
@@ -108,5 +111,5 @@ const priceOf = (typed = ''): number => {
   throw new AppError('invalid', `${why}.`)
 }
 
-const below = (path: string, values: object): Changes =>
+const below = (path: string, values: object): ConfigChanges =>
   Object.fromEntries(Object.entries(values).map(([name, value]) => [`${path}.${name}`, value]))

@@ -2,7 +2,7 @@
 
 import * as z from 'zod'
 import { readFileConsent } from '../../lib/assistant/llm/file-consent.ts'
-import { type Changes, editConfigFile } from '../../lib/base/config/edit-file.ts'
+import { type ConfigChanges, editConfigFile } from '../../lib/base/config/edit-file.ts'
 import { AppError, errorText } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { withStoredKeys } from '../../lib/safety/secrets/model-keys.ts'
@@ -15,7 +15,7 @@ import { record } from '../http/audit-log.ts'
 import { statusOf } from '../http/errors.ts'
 import { noFields } from '../http/fields.ts'
 import { sendPage } from '../http/respond.ts'
-import { type Mistake, pageTypes, route } from '../http/route.ts'
+import { type FormMistake, pageTypes, route } from '../http/route.ts'
 import { saveFileConsent } from '../safety/file-consent.ts'
 import { readPermissions } from '../safety/model-permissions.ts'
 import { connectionOf, modelForm, presets } from './model-form.ts'
@@ -46,7 +46,7 @@ const pageOf = (app: AppContext, account: string, preset: string | undefined): M
   }
 }
 
-const again = ({ c, error, typed }: Mistake, app: AppContext) => {
+const again = ({ c, error, typed }: FormMistake, app: AppContext) => {
   const page = {
     ...pageOf(app, c.get('caller')!.name, typed.preset),
     typed,
@@ -120,7 +120,7 @@ export const test = route(
 )
 
 /** Demo mode has no file. */
-const save = ({ config: { file } }: AppContext, changes: Changes) => {
+const save = ({ config: { file } }: AppContext, changes: ConfigChanges) => {
   if (file && Object.keys(changes).length > 0) editConfigFile(file, changes)
 }
 

@@ -1,6 +1,6 @@
 /** What the chat says about pages that no look-up reads, and about what only their forms can do. */
 
-import type { Page } from '../../lib/assistant/chat/intents/pages.ts'
+import type { FindablePage } from '../../lib/assistant/chat/intents/pages.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { pageEntries } from '../../views/help/search-entries.ts'
 import type { Whereabouts } from '../../views/places.ts'
@@ -142,7 +142,7 @@ const notes: [href: string, words: string, says: string][] = [
 ]
 
 /** Every page of the menu and the settings, after those with a note. */
-export const pagesOf = (mode: Whereabouts['mode']): Page[] => {
+export const pagesOf = (mode: Whereabouts['mode']): FindablePage[] => {
   const entries = pageEntries(mode).map(({ title, detail, href, keywords }) => ({
     title: detail ? `${detail}, ${title}` : title,
     name: title,
@@ -153,7 +153,7 @@ export const pagesOf = (mode: Whereabouts['mode']): Page[] => {
     [paths.newCheck()]: 'New check',
     [paths.statusPage()]: 'Status page',
   }
-  const noted = notes.flatMap(([href, words, says]): Page[] => {
+  const noted = notes.flatMap(([href, words, says]): FindablePage[] => {
     const title = entries.find((entry) => entry.href === href)?.title ?? others[href]
     return title ? [{ title, href, note: { words: new RegExp(`\\b(?:${words})\\b`), says } }] : []
   })

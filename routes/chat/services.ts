@@ -1,11 +1,11 @@
 /** The applications, checks, Docker containers and units that a message can name. */
 
 import { normalise } from '../../lib/assistant/chat/intents/names.ts'
-import type { Service } from '../../lib/assistant/chat/lookups/saying.ts'
+import type { NamedService } from '../../lib/assistant/chat/lookups/saying.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import type { Application } from '../../lib/cluster/applications/types.ts'
 import { applicationOf, byApplication, withParts } from '../../lib/cluster/checks/names.ts'
-import type { Owner } from '../../lib/cluster/inside/types.ts'
+import type { ServiceOwner } from '../../lib/cluster/inside/types.ts'
 import { machineKey } from '../../lib/cluster/machine.ts'
 import { listMachines, type MachineState } from '../../lib/cluster/state/machines.ts'
 import type { RouteServices } from '../context.ts'
@@ -15,21 +15,21 @@ type App = Pick<RouteServices, 'applications' | 'checks' | 'sites' | 'cluster'>
 export const insideOf = ({ sites }: Pick<App, 'sites'>, machine: MachineState) =>
   sites.find(machine.site)?.insides?.of(machineKey(machine))
 
-const locate = (machine: MachineState): Pick<Service, 'guest' | 'node'> =>
+const locate = (machine: MachineState): Pick<NamedService, 'guest' | 'node'> =>
   machine.kind === 'node' ? { node: machine } : { guest: machine }
 
-const ownersIn = (app: App, guest: MachineState): Owner[] => {
+const ownersIn = (app: App, guest: MachineState): ServiceOwner[] => {
   const { containers = [], units = [], stoppedUnits = [] } = insideOf(app, guest) ?? {}
   return [
-    ...containers.map(({ name }): Owner => ({ kind: 'container', name })),
+    ...containers.map(({ name }): ServiceOwner => ({ kind: 'container', name })),
     ...[...units.map(({ name }) => name), ...stoppedUnits].map(
-      (name): Owner => ({ kind: 'unit', name }),
+      (name): ServiceOwner => ({ kind: 'unit', name }),
     ),
   ]
 }
 
 /** Compose calls the service `grafana` of the project `monitoring` `monitoring-grafana-1`. */
-const namesOf = (owner: Owner): string[] => {
+const namesOf = (owner: ServiceOwner): string[] => {
   const bare = owner.name.replace(/\.service$|[-_]\d+$/, '')
   const inProject =
     bare === owner.name || owner.kind === 'unit' ? bare : bare.replace(/^[^-_]+[-_]/, '')
@@ -41,7 +41,7 @@ const describeApplication = (
   application: Application,
   all: readonly Application[],
   guest: MachineState,
-): Service => {
+): NamedService => {
   const { id, name, checks, services } = application
   const [owner] = services
   const hasNamesake = all.some((one) => one.id !== id && normalise(one.name) === normalise(name))
@@ -60,13 +60,13 @@ const describeApplication = (
   }
 }
 
-const isCalled = ({ names }: Service, name: string): boolean =>
+const isCalled = ({ names }: NamedService, name: string): boolean =>
   names.some((one) => normalise(one) === normalise(name))
 
-const listServicesIn = (app: App, guest: MachineState): Service[] => {
+const listServicesIn = (app: App, guest: MachineState): NamedService[] => {
   const all = app.applications.of(guest.site, machineKey(guest))
   const applications = all.map((one) => describeApplication(one, all, guest))
-  const parts = ownersIn(app, guest).flatMap((owner): Service[] => {
+  const parts = ownersIn(app, guest).flatMap((owner): NamedService[] => {
     const names = namesOf(owner).filter((name) => !applications.some((one) => isCalled(one, name)))
     return names.length > 0
       ? [{ name: owner.name, names, checks: [], ...locate(guest), owner }]
@@ -75,14 +75,14 @@ const listServicesIn = (app: App, guest: MachineState): Service[] => {
   return [...applications, ...parts]
 }
 
-export const servicesOf = (app: App): Service[] => {
+export const servicesOf = (app: App): NamedService[] => {
   const guests = new Map(app.cluster.snapshot().guests.map((guest) => [guestRef(guest), guest]))
   const inGuests = listMachines(app.cluster.snapshot()).flatMap((guest) =>
     listServicesIn(app, guest),
   )
   const byCheck = new Map(inGuests.flatMap((one) => one.checks.map((check) => [check, one])))
   const states = new Map(app.checks.list().map((state) => [state.check.name, state]))
-  const ofChecks = (name: string, checks: string[]): Service[] => {
+  const ofChecks = (name: string, checks: string[]): NamedService[] => {
     const { check, owner } = states.get(checks[0]!)!
     const isListed = checks.some((one) => byCheck.has(one) && isCalled(byCheck.get(one)!, name))
     return isListed

@@ -2,7 +2,7 @@
 
 import type { LiveTurn } from '../../lib/assistant/chat/chat.ts'
 import { targetOf } from '../../lib/assistant/chat/evidence.ts'
-import type { Step } from '../../lib/assistant/chat/store.ts'
+import type { ChatStep } from '../../lib/assistant/chat/store.ts'
 import { ASK_MODEL, extrasOf, wordsIn } from '../../lib/assistant/chat/text.ts'
 import { riskOf } from '../../lib/safety/risk.ts'
 import { tiers } from '../../lib/safety/tiers.ts'
@@ -34,13 +34,13 @@ export const turnView = (app: ConversationContext, turn: LiveTurn): TurnView => 
   endedAt: turn.endedAt,
 })
 
-const saidView = (step: Step, { question }: LiveTurn): SaidView => {
+const saidView = (step: ChatStep, { question }: LiveTurn): SaidView => {
   const extras = extrasOf(step)
   const forModel = extras.mayAskModel && `${ASK_MODEL}: ${wordsIn(question)}`
   return { kind: 'say', text: step.text, ...extras, forModel }
 }
 
-const callView = (app: ConversationContext, step: Step, { model }: LiveTurn): CallView => {
+const callView = (app: ConversationContext, step: ChatStep, { model }: LiveTurn): CallView => {
   const { safety, tools } = app
   const { tool = '', args = '' } = step
   const approval = step.approval === undefined ? undefined : safety.approvals.current(step.approval)

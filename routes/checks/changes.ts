@@ -12,7 +12,7 @@ import type { NewCheck } from '../../lib/cluster/checks/checks.ts'
 import { checksOf } from '../../lib/cluster/checks/kuma/import.ts'
 import { readMonitors } from '../../lib/cluster/checks/kuma/read.ts'
 import { isMovable, moveCheck } from '../../lib/cluster/checks/move.ts'
-import type { Proposal } from '../../lib/cluster/checks/proposals.ts'
+import type { CheckProposal } from '../../lib/cluster/checks/proposals.ts'
 import { definitionFor, improveCheck } from '../../lib/cluster/checks/try-proposal.ts'
 import { checkPage } from '../../views/checks/check.ts'
 import { newCheckPage } from '../../views/checks/form.ts'
@@ -202,7 +202,7 @@ export const remove = route(
 )
 
 /** Returns false if the check is unchanged. */
-const improve = async (c: Ctx, app: AppContext, proposal: Proposal): Promise<boolean> => {
+const improve = async (c: Ctx, app: AppContext, proposal: CheckProposal): Promise<boolean> => {
   const { check } = app.checks.find(proposal.name)
   const definition = await improveCheck(check, proposal, app.checks.attempt)
   // Somebody may have saved the check while its server was asked.

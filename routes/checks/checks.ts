@@ -5,8 +5,8 @@ import { refIn } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { findByService } from '../../lib/cluster/applications/find.ts'
 import { idOf } from '../../lib/cluster/checks/define.ts'
-import { type Proposal, proposalsFor } from '../../lib/cluster/checks/proposals.ts'
-import type { Owner } from '../../lib/cluster/inside/types.ts'
+import { type CheckProposal, proposalsFor } from '../../lib/cluster/checks/proposals.ts'
+import type { ServiceOwner } from '../../lib/cluster/inside/types.ts'
 import { machineKey } from '../../lib/cluster/machine.ts'
 import { listMachines, type MachineState } from '../../lib/cluster/state/machines.ts'
 import { covers } from '../../lib/safety/accounts/auth.ts'
@@ -38,13 +38,14 @@ const isAdmin = (c: Ctx): boolean => covers(callerIn(c).scope, 'admin')
 export const proposalsOf = (
   app: AppContext,
   among: readonly MachineState[] = listMachines(app.cluster.snapshot()),
-): Proposal[] => {
+): CheckProposal[] => {
   const guests = among.flatMap((guest) => {
     const inside = app.sites.find(guest.site)?.insides?.of(machineKey(guest))
     const address = inside && (guest.kind === 'node' ? guest.address : addressOf(app, guest))
     const sites = app.sites.find(guest.site)?.virtualHosts?.of(machineKey(guest))
     const applications = app.applications.of(guest.site, machineKey(guest))
-    const nameApplication = (owner: Owner | undefined) => findByService(applications, owner)?.name
+    const nameApplication = (owner: ServiceOwner | undefined) =>
+      findByService(applications, owner)?.name
     return inside && address
       ? {
           ref: refIn(guest.site, guest.vmid ?? guest.name),

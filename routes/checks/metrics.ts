@@ -1,15 +1,15 @@
 import type { Checks } from '../../lib/cluster/checks/checks.ts'
 import type { CheckState } from '../../lib/cluster/checks/types.ts'
-import { type Metric, metric, type Sample } from '../api/prometheus-format.ts'
+import { type MetricSample, metric, type PrometheusMetric } from '../api/prometheus-format.ts'
 
-export const checkMetrics = (checks: Checks): Metric[] => {
+export const checkMetrics = (checks: Checks): PrometheusMetric[] => {
   const states = checks.list()
   const gauge = (name: string, help: string, read: (state: CheckState) => number | undefined) =>
     metric(
       `jarvis_check_${name}`,
       'gauge',
       help,
-      states.map((state): Sample => {
+      states.map((state): MetricSample => {
         const { name: check, type, guest } = state.check
         return [{ check, type, ...(guest && { guest }) }, read(state)]
       }),

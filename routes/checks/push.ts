@@ -2,7 +2,7 @@
 import * as z from 'zod'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Report } from '../../lib/cluster/checks/types.ts'
+import type { PushReport } from '../../lib/cluster/checks/types.ts'
 import type { AppContext } from '../context.ts'
 import { type Ctx, type JsonOf, sendJson } from '../http/respond.ts'
 import { route } from '../http/route.ts'
@@ -28,11 +28,11 @@ const described = {
   outcomes: { 404: 'No push check has this URL.' },
 } as const
 
-const reportOf = (status: string): Report =>
+const reportOf = (status: string): PushReport =>
   status === 'up' || status === '0' ? 'success' : 'failure'
 
 /** The endings are those of `uuid_urls` in hc/api/urls.py of Healthchecks. */
-const reportIn = (ending: string, status: string): Report => {
+const reportIn = (ending: string, status: string): PushReport => {
   if (ending === 'start' || ending === 'log') return 'progress'
   if (ending === 'fail') return 'failure'
   if (/^\d+$/.test(ending) && Number(ending) <= 255)
@@ -46,7 +46,7 @@ const answer = (
   c: Ctx<JsonOf<typeof schemas.pushed>>,
   { checks }: AppContext,
   token: string,
-  report: Report,
+  report: PushReport,
 ): Response => {
   if (checks.push(token, report)) return sendJson(c, { ok: true })
   throw new AppError('not-found', 'No push check has this URL.')

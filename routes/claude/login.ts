@@ -3,7 +3,7 @@ import * as z from 'zod'
 import { AppError, errorText, toAppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import {
-  type LoginPage,
+  type ClaudeLoginPage,
   loginJson,
   loginPage,
   loginText,
@@ -17,7 +17,7 @@ import * as schemas from './schemas.ts'
 
 const person = 'Only a person logs in at Anthropic.'
 
-const pageOf = async (app: AppContext, environment: string): Promise<LoginPage> => {
+const pageOf = async (app: AppContext, environment: string): Promise<ClaudeLoginPage> => {
   const { claude } = app
   const target = claude.target(environment)
   return {

@@ -1,10 +1,10 @@
 /** `/claude/relay`: Anthropic's Messages API for runs that log in through Jarvis. */
 import { minutes } from '../../lib/base/clock.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Endpoint } from '../../lib/workspaces/agents/relay.ts'
+import type { RelayEndpoint } from '../../lib/workspaces/agents/relay.ts'
 import { route } from '../http/route.ts'
 
-const relayed = (endpoint: Endpoint, summary: string) =>
+const relayed = (endpoint: RelayEndpoint, summary: string) =>
   route(
     {
       method: 'post',

@@ -6,7 +6,7 @@ import { AppError, errorText, toAppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { stepsOf } from '../../lib/workspaces/agents/steps.ts'
 import { terminalCommandOf } from '../../lib/workspaces/agents/take-over.ts'
-import type { Run } from '../../lib/workspaces/agents/types.ts'
+import type { ClaudeRun } from '../../lib/workspaces/agents/types.ts'
 import { type RunPage, runDetailJson, runPage, runText } from '../../views/claude/run.ts'
 import { runJson, versionOf } from '../../views/claude/state.ts'
 import type { AppContext } from '../context.ts'
@@ -50,7 +50,7 @@ export const show = route(
   },
 )
 
-const pageOf = (c: Ctx, app: AppContext, run: Run): RunPage => {
+const pageOf = (c: Ctx, app: AppContext, run: ClaudeRun): RunPage => {
   const { claude } = app
   const questions = claude.questions(run.id)
   const target = claude.targets().find(({ name }) => name === run.environment)
@@ -71,7 +71,7 @@ const pageOf = (c: Ctx, app: AppContext, run: Run): RunPage => {
 }
 
 /** The changes, or why they cannot be shown. */
-const changesOf = (app: AppContext, run: Run) =>
+const changesOf = (app: AppContext, run: ClaudeRun) =>
   new Promise<Parameters<typeof runPage>[1]>((resolve) => {
     if (run.state === 'starting') return resolve('Nothing yet.')
     const cancel = app.clock.after(CHANGES_MS, () =>

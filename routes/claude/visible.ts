@@ -8,18 +8,19 @@ import {
 } from '../../lib/workspaces/agents/for-viewers.ts'
 import {
   type AskedQuestion,
+  type ClaudeStep,
   describeQuestion,
-  type Step,
 } from '../../lib/workspaces/agents/steps.ts'
-import type { Question, Run } from '../../lib/workspaces/agents/types.ts'
+import type { ClaudeQuestion, ClaudeRun } from '../../lib/workspaces/agents/types.ts'
 import type { Ctx } from '../http/respond.ts'
 
 const seesCommands = (c: Ctx): boolean => covers(c.get('caller')?.scope ?? 'view', 'operate')
 
-export const visibleRun = (c: Ctx, run: Run): Run => (seesCommands(c) ? run : runForViewers(run))
+export const visibleRun = (c: Ctx, run: ClaudeRun): ClaudeRun =>
+  seesCommands(c) ? run : runForViewers(run)
 
-export const visibleQuestions = (c: Ctx, questions: readonly Question[]): AskedQuestion[] =>
+export const visibleQuestions = (c: Ctx, questions: readonly ClaudeQuestion[]): AskedQuestion[] =>
   (seesCommands(c) ? questions : questions.map(questionForViewers)).map(describeQuestion)
 
-export const visibleSteps = (c: Ctx, steps: Step[]): Step[] =>
+export const visibleSteps = (c: Ctx, steps: ClaudeStep[]): ClaudeStep[] =>
   seesCommands(c) ? steps : steps.map(stepForViewers)

@@ -11,7 +11,7 @@ import { guestRef, parseRef } from '../../lib/base/sites.ts'
 import { type GuestAction, guestActions, paths } from '../../lib/base/urls.ts'
 import type { Tool } from '../../lib/tools/define-tool.ts'
 import { scopeFor, toolsFor } from '../../lib/tools/registry.ts'
-import { type DryRun, MAX_WAIT_MS, type Result } from '../../lib/tools/types.ts'
+import { type DryRun, type ExecutorResult, MAX_WAIT_MS } from '../../lib/tools/types.ts'
 import { iso } from '../../views/components/panel-frame.ts'
 import { toast } from '../../views/components/toast.ts'
 import type { Html } from '../../views/layout.ts'
@@ -130,8 +130,8 @@ export const patienceFor = (c: Ctx): number =>
   formOf(c) === 'html' ? PATIENCE_OF_PAGES_MS : MAX_WAIT_MS
 
 const answerWith =
-  <Json>(toJson: (result: Result) => Json) =>
-  (c: Ctx<Json>, result: Result, row: () => Html | string, next: string | undefined) => {
+  <Json>(toJson: (result: ExecutorResult) => Json) =>
+  (c: Ctx<Json>, result: ExecutorResult, row: () => Html | string, next: string | undefined) => {
     varies(c)
     const form = formOf(c)
     if (form === 'html') return asPage(c, result, row, next)
@@ -248,7 +248,9 @@ export const show = route(
 
 export type StartedJson = JsonOf<typeof schemas.actionStarted>
 
-export const resultJson = (result: Result): JsonOf<typeof schemas.actionDone> | StartedJson => {
+export const resultJson = (
+  result: ExecutorResult,
+): JsonOf<typeof schemas.actionDone> | StartedJson => {
   const { state, id, text, data, took, approval } = result
   if (approval || (state !== 'done' && state !== 'warnings')) return startedJson(result)
   return {
@@ -259,31 +261,31 @@ export const resultJson = (result: Result): JsonOf<typeof schemas.actionDone> | 
   }
 }
 
-const siteOf = ({ site }: Result): { site?: string } => (site === undefined ? {} : { site })
+const siteOf = ({ site }: ExecutorResult): { site?: string } => (site === undefined ? {} : { site })
 
-const startedJson = (result: Result): StartedJson => {
+const startedJson = (result: ExecutorResult): StartedJson => {
   const { state, id, text, approval } = result
   if (approval) return { success: false, ...siteOf(result), text, approval: approvalJson(approval) }
   if (state !== 'running' || id === undefined) throw asFailure(result)
   return { success: false, ...siteOf(result), running: { id, url: paths.action(id) } }
 }
 
-const approvalJson = ({ id, expires }: NonNullable<Result['approval']>) => ({
+const approvalJson = ({ id, expires }: NonNullable<ExecutorResult['approval']>) => ({
   id,
   url: paths.approval(id),
   expires: iso(expires),
 })
 
-export const textOf = ({ state, text, id, approval }: Result) => {
+export const textOf = ({ state, text, id, approval }: ExecutorResult) => {
   if (approval) return `${text} Review: ${paths.approval(approval.id)}`
   return state === 'running' ? `${text} Result: ${paths.action(id!)}` : text
 }
 
-export const statusFor = ({ state }: Result) =>
+export const statusFor = ({ state }: ExecutorResult) =>
   state === 'running' || state === 'needs-approval' ? 202 : 200
 
 /** Includes the id of the action, so that scripts can look it up. */
-export const asFailure = ({ error, id, text, site }: Result): AppError => {
+export const asFailure = ({ error, id, text, site }: ExecutorResult): AppError => {
   const p = error ?? new AppError('failed', text)
   const details = {
     ...p.details,
@@ -294,7 +296,12 @@ export const asFailure = ({ error, id, text, site }: Result): AppError => {
 }
 
 /** Redirects a form back to its page; htmx gets the row, or the error. */
-const asPage = (c: Ctx, result: Result, row: () => Html | string, next: string | undefined) => {
+const asPage = (
+  c: Ctx,
+  result: ExecutorResult,
+  row: () => Html | string,
+  next: string | undefined,
+) => {
   const asked = c.req.header('hx-request') !== undefined
   if (result.approval) return toCard(c, result.approval.id, asked)
   if (result.id !== undefined && isInPlace(c)) return c.redirect(paths.action(result.id), 303)

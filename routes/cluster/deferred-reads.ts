@@ -5,7 +5,7 @@ import type { RangeName } from '../../views/cluster/time-range.ts'
 import { formIn, spanQuery } from '../http/page-formats.ts'
 import { isNavigation } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'
-import type { Read } from './live-reads.ts'
+import type { LiveRead } from './live-reads.ts'
 
 /** The query of a page with graphs and deferred readings. */
 export const deferringQuery = (among?: readonly RangeName[]) => () =>
@@ -20,7 +20,7 @@ export const deferringQuery = (among?: readonly RangeName[]) => () =>
  * The reader for slow readings. For a browser that opens the page it asks nothing, and gives the
  * address of the whole page instead. All other clients wait for `read`.
  */
-export const deferring = (c: Ctx, read: Read): Read => {
+export const deferring = (c: Ctx, read: LiveRead): LiveRead => {
   if (!isNavigation(c) || formIn(c) !== 'html' || c.req.query('whole')) return read
   const url = new URL(c.req.url)
   url.searchParams.set('whole', '1')

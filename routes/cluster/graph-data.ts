@@ -5,7 +5,7 @@
 
 import { errorText } from '../../lib/base/errors.ts'
 import type { Metric } from '../../lib/cluster/history/samples.ts'
-import type { Sample } from '../../lib/cluster/proxmox/types.ts'
+import type { RrdSample } from '../../lib/cluster/proxmox/types.ts'
 import type { Past, PastKey } from '../../views/cluster/graphs.ts'
 import type { Got } from '../../views/cluster/loaded.ts'
 import { type RangeName, ranges } from '../../views/cluster/time-range.ts'
@@ -22,7 +22,7 @@ type Wanted = {
   isNow: boolean
   /** Column → key in the RRD data. Columns without an entry are not read from Proxmox. */
   rrd?: Partial<Record<PastKey, string>> | undefined
-  samples?: Got<Sample[]> | undefined
+  samples?: Got<RrdSample[]> | undefined
 }
 
 export const pastOf = (
@@ -51,13 +51,13 @@ export const pastOf = (
   return { range: w.range, from, to, step, series, isNow: w.isNow, failure, incidents: during }
 }
 
-const failureOf = (got: Got<Sample[]> | undefined) =>
+const failureOf = (got: Got<RrdSample[]> | undefined) =>
   got?.error && `The history of Proxmox: ${errorText(got.error)}`
 
 type Grid = { from: number; step: number; steps: number }
 
 /** Mean of each step. A sample covers the time since the previous sample. */
-const meansOf = (rows: Sample[], column: string, { from, step, steps }: Grid) => {
+const meansOf = (rows: RrdSample[], column: string, { from, step, steps }: Grid) => {
   const sums = new Float64Array(steps)
   const counts = new Uint32Array(steps)
   const length = resolutionOf(rows)
@@ -76,7 +76,7 @@ const meansOf = (rows: Sample[], column: string, { from, step, steps }: Grid) =>
 }
 
 /** Milliseconds between two samples: a minute for a day, half an hour for a month (PVE 9.2.11). */
-const resolutionOf = (rows: Sample[]): number => {
+const resolutionOf = (rows: RrdSample[]): number => {
   const [a, b] = [rows.at(-2), rows.at(-1)]
   return a && b && b.time > a.time ? (b.time - a.time) * 1000 : 60_000
 }

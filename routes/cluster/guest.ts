@@ -8,7 +8,7 @@ import { paths } from '../../lib/base/urls.ts'
 import { hardwareOf } from '../../lib/cluster/guest-inventory.ts'
 import type { GuestRef } from '../../lib/cluster/proxmox/guests.ts'
 import { isSavedState } from '../../lib/cluster/proxmox/storage.ts'
-import type { Sample, Snapshot } from '../../lib/cluster/proxmox/types.ts'
+import type { RrdSample, Snapshot } from '../../lib/cluster/proxmox/types.ts'
 import { onlySite } from '../../lib/cluster/sites/rows.ts'
 import type { GuestState, NodeState } from '../../lib/cluster/state/types.ts'
 import { isOpen } from '../../lib/jobs/updates/probation/store.ts'
@@ -16,12 +16,12 @@ import type { Caller } from '../../lib/safety/accounts/auth.ts'
 import { availableActions } from '../../lib/tools/available-actions.ts'
 import { listTiles } from '../../views/applications/tiles.ts'
 import { judged } from '../../views/checks/state.ts'
-import { type BackupFile, type GuestPage, guestPage } from '../../views/cluster/guest.ts'
+import { type GuestBackupRow, type GuestPage, guestPage } from '../../views/cluster/guest.ts'
 import {
-  type Comparison,
   comparisonJson,
   comparisonPage,
   comparisonText,
+  type GuestComparisonView,
 } from '../../views/cluster/guest-comparison.ts'
 import { guestPageJson, guestText } from '../../views/cluster/guest-text.ts'
 import type { Got } from '../../views/cluster/loaded.ts'
@@ -45,7 +45,7 @@ import { pastOf } from './graph-data.ts'
 import { editOf } from './guest-edit.ts'
 import { insideOf } from './guest-inside-data.ts'
 import { readHistory } from './history.ts'
-import { createReader, notAsked, type Read } from './live-reads.ts'
+import { createReader, type LiveRead, notAsked } from './live-reads.ts'
 import { machineQuery, readMachineUsage } from './machine-usage.ts'
 import { extraOf } from './panel-data.ts'
 
@@ -182,7 +182,12 @@ export const compareGuests = route(
     }
     const [first, second] = [guestIn(snapshot, params.vmid), guestIn(snapshot, other)]
     const sides = await Promise.all([sideOf(first), sideOf(second)])
-    const page: Comparison = { now, timeZone: app.config.timeZone, sides, guests: snapshot.guests }
+    const page: GuestComparisonView = {
+      now,
+      timeZone: app.config.timeZone,
+      sides,
+      guests: snapshot.guests,
+    }
     return send({
       html: () => comparisonPage(page),
       text: () => comparisonText(page),
@@ -194,7 +199,7 @@ export const compareGuests = route(
 const historyOf = (
   app: AppContext,
   guest: GuestState,
-  { range, now, samples }: { range: RangeName; now: number; samples: Got<Sample[]> },
+  { range, now, samples }: { range: RangeName; now: number; samples: Got<RrdSample[]> },
 ) =>
   pastOf(app, {
     subject: keyOf('guest', guestRef(guest)),
@@ -276,10 +281,10 @@ const whyNotAsked = (
 /** Newest first, of all storages that answer. Returns an error only if none does. */
 export const backupsOf = async (
   app: RouteServices,
-  read: Read,
+  read: LiveRead,
   { site, vmid }: Pick<GuestState, 'site' | 'vmid'>,
   onUnread?: (storage: string) => void,
-): Promise<Got<BackupFile[]>> => {
+): Promise<Got<GuestBackupRow[]>> => {
   const { nodes, storages } = onlySite(app.cluster.snapshot(), site)
   const { owners, cluster } = app.sites.of(site)
   const guest = cluster.guest(vmid)
@@ -293,24 +298,30 @@ export const backupsOf = async (
   })
   // PVEAuditor cannot see backups (lib/cluster/state/build.ts), so use the token that creates them.
   const lists = await Promise.all(
-    places.slice(0, MOST_STORES).map(async ({ id, node, storage }): Promise<Got<BackupFile[]>> => {
-      const got = await read((o) =>
-        app.proxmox.nodes.storageContent(node, storage, 'backup', { ...o, role: 'operate', vmid }),
-      )
-      if (got.error) onUnread?.(id)
-      if (got.error) return got
-      const files = got.value
-        .filter((f) => f.vmid === vmid)
-        .map(
-          (f): BackupFile => ({
-            ...f,
-            storage: id,
-            isSavedState: isSavedState(f),
-            owner: owners.of(f, identity),
+    places
+      .slice(0, MOST_STORES)
+      .map(async ({ id, node, storage }): Promise<Got<GuestBackupRow[]>> => {
+        const got = await read((o) =>
+          app.proxmox.nodes.storageContent(node, storage, 'backup', {
+            ...o,
+            role: 'operate',
+            vmid,
           }),
         )
-      return { value: files }
-    }),
+        if (got.error) onUnread?.(id)
+        if (got.error) return got
+        const files = got.value
+          .filter((f) => f.vmid === vmid)
+          .map(
+            (f): GuestBackupRow => ({
+              ...f,
+              storage: id,
+              isSavedState: isSavedState(f),
+              owner: owners.of(f, identity),
+            }),
+          )
+        return { value: files }
+      }),
   )
   const files = lists.flatMap((list) => list.value ?? [])
   const failure = lists.find((list) => list.error)

@@ -7,10 +7,10 @@ import { randomBytes } from 'node:crypto'
 import * as z from 'zod'
 import { paths } from '../../lib/base/urls.ts'
 import { guestByRef } from '../../lib/cluster/sites/rows.ts'
-import type { Result } from '../../lib/tools/types.ts'
+import type { ExecutorResult } from '../../lib/tools/types.ts'
 import {
   MOST_TOGETHER,
-  type Planned,
+  type PlannedBulkAction,
   reviewPage,
   type TogetherResult,
   together,
@@ -48,7 +48,7 @@ export const reviewGuests = route(
     types: ['text/html'],
   },
   ({ c, caller, body: { verb, vmid: vmids } }, app) => {
-    const planFor = (vmid: string): Planned => {
+    const planFor = (vmid: string): PlannedBulkAction => {
       const guest = guestByRef(app.cluster.snapshot(), vmid)
       if (!guest) return { vmid, label: vmid, whyNot: 'There is no such guest.' }
       const offer = actionsFor(app, guest, caller).offers.find((o) => o.verb === verb)
@@ -98,7 +98,7 @@ export const actOnGuests = route(
   },
 )
 
-const resultOf = (app: AppContext, vmid: string, result: Result): TogetherResult => {
+const resultOf = (app: AppContext, vmid: string, result: ExecutorResult): TogetherResult => {
   const { state, text, error, approval, id } = result
   const guest = guestByRef(app.cluster.snapshot(), vmid)
   return {

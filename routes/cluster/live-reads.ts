@@ -10,11 +10,11 @@ import type { Got } from '../../views/cluster/loaded.ts'
 
 const PATIENCE_MS = seconds(5)
 
-export type Read = <T>(ask: (options: { signal: AbortSignal }) => Promise<T>) => Promise<Got<T>>
+export type LiveRead = <T>(ask: (options: { signal: AbortSignal }) => Promise<T>) => Promise<Got<T>>
 
 /** Never rejects. Requests that take too long are aborted. */
 export const createReader =
-  ({ clock, log }: { clock: Clock; log: Log }): Read =>
+  ({ clock, log }: { clock: Clock; log: Log }): LiveRead =>
   async (ask) => {
     const limit = new AbortController()
     let cancel = () => {}

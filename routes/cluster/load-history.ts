@@ -5,14 +5,14 @@ import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import type { Cluster } from '../../lib/cluster/cluster.ts'
 import type { ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.ts'
-import type { Curve, Past } from '../../views/panels/types.ts'
+import type { LoadCurve, PanelPast } from '../../views/panels/types.ts'
 import { midnightOf } from './today.ts'
 
 /** With more guests, their history is not read. */
 const MOST_GUESTS = 60
 const GUEST_POINTS = 48
 
-type Kept = { minute: number; shape: string; past: Past }
+type Kept = { minute: number; shape: string; past: PanelPast }
 const kept = new WeakMap<Cluster['history'], Kept>()
 
 /** Cached until the next minute, when there are new samples. */
@@ -21,7 +21,7 @@ export const curvesOf = (
   snapshot: ClusterSnapshot,
   now: number,
   timeZone: string,
-): Past => {
+): PanelPast => {
   const minute = Math.floor(now / minutes(1))
   const few = snapshot.guests.length <= MOST_GUESTS ? snapshot.guests : []
   const shape = [
@@ -44,9 +44,9 @@ const read = (
   nodes: ClusterSnapshot['nodes'],
   few: ClusterSnapshot['guests'],
   { now, timeZone }: { now: number; timeZone: string },
-): Past => {
+): PanelPast => {
   const hour = hourUpTo(now)
-  const cpu = (subject: string): Curve => whole(history.series(subject, 'cpu', hour).values)
+  const cpu = (subject: string): LoadCurve => whole(history.series(subject, 'cpu', hour).values)
   const midnight = midnightOf(now, timeZone)
   return {
     nodes: new Map(nodes.map(({ name }) => [name, cpu(keyOf('node', name))])),
@@ -62,7 +62,7 @@ export const lastHourOf = (
   history: Cluster['history'],
   guest: GuestState,
   now: number,
-): { cpu: Curve; memory: Curve } => {
+): { cpu: LoadCurve; memory: LoadCurve } => {
   const { memory } = guest
   const hour = hourUpTo(now)
   const series = (metric: 'cpu' | 'memory') =>
@@ -75,7 +75,7 @@ export const lastHourOf = (
 }
 
 /** The current minute has no sample yet; this is not a gap. */
-const whole = (values: Curve): Curve =>
+const whole = (values: LoadCurve): LoadCurve =>
   values.length > 1 && values.at(-1) === null ? values.slice(0, -1) : values
 
 /** The mean over the nodes, weighted by their cores. */
@@ -84,7 +84,7 @@ const dayOf = (
   nodes: ClusterSnapshot['nodes'],
   from: number,
   to: number,
-): Curve => {
+): LoadCurve => {
   const span = { from, to, step: 900 }
   const rows = nodes.map((n) => ({
     weight: n.cores ?? 1,

@@ -5,7 +5,7 @@ import { AppError } from '../../lib/base/errors.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef, parseRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Usage } from '../../lib/cluster/inside/types.ts'
+import type { InsideUsage } from '../../lib/cluster/inside/types.ts'
 import type { GuestState, NodeState, Use } from '../../lib/cluster/state/types.ts'
 import { placeInProxmox } from '../../lib/incidents/problems/manual.ts'
 import { sizeOf } from '../../lib/jobs/space/parts.ts'
@@ -39,7 +39,10 @@ const keepLargest = (parts: MemoryPart[], kind: MemoryPart['kind'], noun: string
 }
 
 /** A node knows what a VM really takes. Without a look, Proxmox tells what the guest reports. */
-const listGuestParts = (guests: readonly GuestState[], usage: Usage | undefined): MemoryPart[] =>
+const listGuestParts = (
+  guests: readonly GuestState[],
+  usage: InsideUsage | undefined,
+): MemoryPart[] =>
   guests
     .filter(({ condition }) => condition !== 'stopped')
     .map((guest) => ({

@@ -19,9 +19,9 @@ import { OWN_TAG } from '../../lib/workspaces/environments/build/ownership.ts'
 import { selectDown } from '../../views/checks/down.ts'
 import type {
   GuestQuery,
-  GuestVerb,
   PanelData,
   PendingApproval,
+  RowVerb,
   Wake,
 } from '../../views/panels/types.ts'
 import type { AppContext } from '../context.ts'
@@ -228,7 +228,7 @@ export const lastUpdate = (
 /** Why the tool executor would refuse, so that pages disable such buttons. */
 const refusals = (snapshot: ClusterSnapshot, stopped: boolean) => {
   const online = new Map(snapshot.nodes.map((n) => [n.name, n.reach === 'online']))
-  return (guest: GuestState, verb: GuestVerb): string | undefined => {
+  return (guest: GuestState, verb: RowVerb): string | undefined => {
     if (stopped) return 'STOP is pressed.'
     if (clusterOf(snapshot, guest.site).quorate === false) return 'The cluster has no quorum.'
     const { vmid, kind, name, word: status, lock, template, node } = guest

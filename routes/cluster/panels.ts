@@ -10,9 +10,9 @@ import type { AppContext } from '../context.ts'
 import { callerIn, isNavigation, siteIn } from '../http/request.ts'
 import {
   type Ctx,
-  type Form,
   formOf,
   type JsonOf,
+  type ResponseFormat,
   sendHtml,
   sendJson,
   sendText,
@@ -89,12 +89,17 @@ const showJson = (name: PanelName) =>
     },
   )
 
-const asked = (text: string): { name: string; form?: Form } => {
+const asked = (text: string): { name: string; form?: ResponseFormat } => {
   const [, name = text, suffix] = /^(.+)\.(txt|json)$/.exec(text) ?? []
   return suffix ? { name, form: suffix === 'txt' ? 'text' : 'json' } : { name }
 }
 
-const show = (c: Ctx<PanelJson<PanelName>>, app: AppContext, name: string, form: Form) => {
+const show = (
+  c: Ctx<PanelJson<PanelName>>,
+  app: AppContext,
+  name: string,
+  form: ResponseFormat,
+) => {
   if (!isPanel(name))
     throw new AppError('not-found', `There is no panel ${shown(name).slice(0, 60)}.`, {
       next: `There are: ${panels.join(', ')}.`,
@@ -111,7 +116,7 @@ const show = (c: Ctx<PanelJson<PanelName>>, app: AppContext, name: string, form:
 }
 
 /** The updates have a page but no fragment. Their code is loaded with the first request for it. */
-const showUpdates = async (c: Ctx, app: AppContext, form: Form): Promise<Response> => {
+const showUpdates = async (c: Ctx, app: AppContext, form: ResponseFormat): Promise<Response> => {
   if (c.get('caller')?.kind === 'wall')
     throw new AppError('forbidden', 'Wall screens do not show updates.')
   if (form === 'html') return c.redirect(paths.updates(), 303)

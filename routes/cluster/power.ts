@@ -9,7 +9,7 @@ import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { NodeState } from '../../lib/cluster/state/types.ts'
 import type { Caller } from '../../lib/safety/accounts/auth.ts'
-import { MAX_WAIT_MS, type Result } from '../../lib/tools/types.ts'
+import { type ExecutorResult, MAX_WAIT_MS } from '../../lib/tools/types.ts'
 import { shownPanels } from '../../views/panels/index.ts'
 import { power, powerRow } from '../../views/panels/power.ts'
 import type { AppContext } from '../context.ts'
@@ -112,7 +112,7 @@ export const wakeAll = route(
   },
 )
 
-type Woken = Omit<Result, 'state'> & { node: string; state: Result['state'] | 'on' }
+type Woken = Omit<ExecutorResult, 'state'> & { node: string; state: ExecutorResult['state'] | 'on' }
 
 const wake = (app: AppContext, caller: Caller, node: string, patienceMs: number) =>
   app.tools.call({ tool: 'wake_node', args: { node }, caller, waitMs: patienceMs })

@@ -28,7 +28,7 @@ import { problemsOf } from '../incidents/objects.ts'
 import { deferring, deferringQuery } from './deferred-reads.ts'
 import { pastOf } from './graph-data.ts'
 import { readHistory } from './history.ts'
-import { createReader, notAsked, type Read } from './live-reads.ts'
+import { createReader, type LiveRead, notAsked } from './live-reads.ts'
 
 const SHOWN_EVENTS = 12
 const none: Got<StorageContent[]> = { value: [] }
@@ -123,7 +123,7 @@ const pageOf = async (
  */
 const ask = async (
   { proxmox }: AppContext,
-  read: Read,
+  read: LiveRead,
   s: StorageState,
   node: string | undefined,
 ): Promise<{ content: Got<StorageContent[]>; narrow?: string | undefined }> => {

@@ -33,7 +33,7 @@ import { formIn } from '../http/page-formats.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { undescribed } from '../http/schemas.ts'
 import { copiesIn } from './history.ts'
-import { createReader, notAsked, type Read } from './live-reads.ts'
+import { createReader, type LiveRead, notAsked } from './live-reads.ts'
 import * as schemas from './schemas.ts'
 
 /** Most older tasks that are read from the chosen node. */
@@ -121,7 +121,7 @@ const fits = (t: TaskState, w: TaskRequest) =>
 
 const olderOf = async (
   { proxmox }: AppContext,
-  read: Read,
+  read: LiveRead,
   snapshot: ClusterSnapshot,
   { node, type, outcome }: TaskRequest,
 ): Promise<Got<TaskState[]> | undefined> => {
@@ -217,7 +217,7 @@ export const showTask = route(
 
 const ask = async (
   { proxmox: { tasks } }: AppContext,
-  read: Read,
+  read: LiveRead,
   upid: string,
   from: number | undefined,
   snapshot: ClusterSnapshot,

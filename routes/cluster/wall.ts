@@ -10,7 +10,7 @@ import { isOpenEvent } from '../../lib/base/events/open-events.ts'
 import { timeOfDay } from '../../lib/base/format.ts'
 import { parseBoolean, parseTimeRange } from '../../lib/base/input/values.ts'
 import { liveBlock } from '../../lib/base/live/list.ts'
-import { isForHall, isPanel, paths, type WallPanel, wallPanels } from '../../lib/base/urls.ts'
+import { isForHall, isPanel, paths, type WallPanelName, wallPanels } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import { shown } from '../../views/components/safe-text.ts'
 import {
@@ -88,7 +88,7 @@ export const showWallPanel = route(
 const answer = (
   c: Ctx<JsonOf<typeof schemas.wallScreen>>,
   app: AppContext,
-  name: WallPanel | undefined,
+  name: WallPanelName | undefined,
 ) => {
   const snapshot = app.cluster.snapshot()
   const extra = forHall(extraOf(app, true))
@@ -138,7 +138,7 @@ export const forHall = (extra: PanelData): PanelData => ({
 
 /** The data (to detect changes) and the rendered screen. */
 const screenOf = (
-  name: WallPanel | undefined,
+  name: WallPanelName | undefined,
   snapshot: ClusterSnapshot,
   extra: PanelData,
   version: string,
@@ -174,7 +174,7 @@ export const wallSources = (version: string): Record<string, LiveSource> =>
     ]),
   )
 
-const source = (name: WallPanel | undefined, version: string): LiveSource => {
+const source = (name: WallPanelName | undefined, version: string): LiveSource => {
   const block = liveBlock({
     target: 'wall',
     shown: ({ told }: ReturnType<typeof screenOf>) => told,

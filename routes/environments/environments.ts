@@ -10,8 +10,8 @@ import type { Environment } from '../../lib/workspaces/environments/build/store.
 import type { Environments } from '../../lib/workspaces/environments/environments.ts'
 import { compareWithFile } from '../../lib/workspaces/environments/files/applying.ts'
 import {
-  type Difference,
   isOnlyPorts,
+  type SettingDiff,
 } from '../../lib/workspaces/environments/files/differences.ts'
 import { runJson } from '../../views/claude/state.ts'
 import {
@@ -154,7 +154,7 @@ const tookBefore = ({ jobs }: AppContext, { id, kind, target }: Job): number | u
 const changesIn = (
   { environmentFiles }: AppContext,
   { name, settings, isTemplate }: Environment,
-): Difference[] | undefined => {
+): SettingDiff[] | undefined => {
   if (isTemplate) return undefined
   const file = environmentFiles.list().find((one) => one.name === (settings.file ?? name))
   return file?.environment && compareWithFile(settings, file.environment)

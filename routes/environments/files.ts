@@ -9,7 +9,7 @@ import { taintOfWords } from '../../lib/safety/taint-sources.ts'
 import { compareWithFile } from '../../lib/workspaces/environments/files/applying.ts'
 import { newFileText } from '../../lib/workspaces/environments/files/new-file.ts'
 import { redPartsOf, unreviewedPart } from '../../lib/workspaces/environments/files/red-parts.ts'
-import type { Reading } from '../../lib/workspaces/environments/files/resolve.ts'
+import type { EnvironmentReading } from '../../lib/workspaces/environments/files/resolve.ts'
 import { secretsOf } from '../../lib/workspaces/environments/files/secret-references.ts'
 import {
   checkJson,
@@ -25,7 +25,7 @@ import {
   environmentsPage,
   environmentsText,
 } from '../../views/environments/list.ts'
-import type { Plan } from '../../views/environments/plan.ts'
+import type { EnvironmentPlanView } from '../../views/environments/plan.ts'
 import { visibleRun } from '../claude/visible.ts'
 import type { AppContext } from '../context.ts'
 import { statusOf } from '../http/errors.ts'
@@ -83,7 +83,7 @@ export const list = route(
 
 const checked = (
   { secrets, environments, environmentFiles }: AppContext,
-  reading: Reading,
+  reading: EnvironmentReading,
 ): FileCheck => {
   const { environment } = reading
   return {
@@ -101,8 +101,8 @@ const checked = (
 /** What a build would do now, or what changed since the last one. */
 const planFor = async (
   { environments }: AppContext,
-  { environment: settings, isAbstract }: Reading,
-): Promise<Plan | undefined> => {
+  { environment: settings, isAbstract }: EnvironmentReading,
+): Promise<EnvironmentPlanView | undefined> => {
   if (!settings || isAbstract) return undefined
   const { name } = settings
   if (!environments) return { name, error: needsSsh() }

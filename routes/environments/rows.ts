@@ -2,14 +2,14 @@
 
 import { days } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
-import type { Run } from '../../lib/workspaces/agents/types.ts'
+import type { ClaudeRun } from '../../lib/workspaces/agents/types.ts'
 import { hostNameOf } from '../../lib/workspaces/environments/build/services.ts'
 import type { Environment } from '../../lib/workspaces/environments/build/store.ts'
 import type { Environments } from '../../lib/workspaces/environments/environments.ts'
 import { servicesOf } from '../../lib/workspaces/environments/services/hosted-services.ts'
 import { describeLease, stateOf } from '../../lib/workspaces/environments/state.ts'
 import type { EnvironmentRow } from '../../views/environments/state.ts'
-import { CHART_DAYS, type Usage } from '../../views/environments/usage.ts'
+import { CHART_DAYS, type EnvironmentUsage } from '../../views/environments/usage.ts'
 import { environments as panel } from '../../views/panels/environments.ts'
 import type { AppContext } from '../context.ts'
 
@@ -19,7 +19,7 @@ type Context = Pick<AppContext, 'sites' | 'clock' | 'claude' | 'environments'>
 const MOST_RUNS = 1000
 
 /** The newest first, without those of an earlier environment of the same name. */
-export const runsIn = ({ claude }: Context, { name, createdAt }: Environment): Run[] =>
+export const runsIn = ({ claude }: Context, { name, createdAt }: Environment): ClaudeRun[] =>
   claude.list({ environment: name, limit: MOST_RUNS }).filter((run) => run.startedAt >= createdAt)
 
 export const rowOf = (
@@ -50,7 +50,7 @@ export const rowsOf = (app: Context): EnvironmentRow[] => {
   return environments?.list().map((one) => rowOf(app, environments, one)) ?? []
 }
 
-export const usageOf = ({ environments, sites, claude, clock }: Context): Usage => {
+export const usageOf = ({ environments, sites, claude, clock }: Context): EnvironmentUsage => {
   const vmids = new Set(environments?.list().map(({ vmid }) => vmid))
   const guests = sites.home.cluster.snapshot().guests.filter(({ vmid }) => vmids.has(vmid))
   const running = guests.filter(({ condition }) => condition === 'running')
@@ -78,7 +78,7 @@ export const lastWorkedIn = ({ terminals }: AppContext, among: Environment[]): s
     .sort((a, b) => (b.seenAt ?? b.openedAt) - (a.seenAt ?? a.openedAt))
     .flatMap(({ host }) => among.filter((one) => hostNameOf(one) === host))[0]?.name
 
-const attentionFor = ({ services }: Environments, environment: Environment, runs: Run[]) => {
+const attentionFor = ({ services }: Environments, environment: Environment, runs: ClaudeRun[]) => {
   if (runs.some(({ state }) => state === 'waiting')) return 'Claude is waiting for an answer'
   const down = servicesOf(environment).find((one) => services.healthOf(one)?.isUp === false)
   return down && `running, but its service ${down.name} is down`

@@ -8,7 +8,7 @@ import {
   type HostedService,
   servicesOf,
 } from '../../lib/workspaces/environments/services/hosted-services.ts'
-import { openingPage, type ServiceRow } from '../../views/environments/services.ts'
+import { type HostedServiceRow, openingPage } from '../../views/environments/services.ts'
 import type { AppContext } from '../context.ts'
 import { record } from '../http/audit-log.ts'
 import { baseOf } from '../http/public-url.ts'
@@ -24,7 +24,11 @@ const originOf = (c: Ctx, app: AppContext, { label }: HostedService): string => 
 }
 
 /** The services of an environment with their addresses and their last health check. */
-export const serviceRows = (c: Ctx, app: AppContext, environment: Environment): ServiceRow[] =>
+export const serviceRows = (
+  c: Ctx,
+  app: AppContext,
+  environment: Environment,
+): HostedServiceRow[] =>
   servicesOf(environment).map((service) => ({
     service,
     url: service.expose === 'none' ? undefined : originOf(c, app, service),

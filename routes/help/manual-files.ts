@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { paths } from '../../lib/base/urls.ts'
 import { type ManualFile, sectionsOf } from '../../views/help/manual.ts'
-import type { Entry } from '../../views/help/search-entries.ts'
+import type { SearchEntry } from '../../views/help/search-entries.ts'
 
 const BESIDE_DOCS = ['CHANGELOG.md', 'jarvis.example.yaml']
 
@@ -21,16 +21,16 @@ export const listManual = (root: string): ManualFile[] => {
     .map((path) => ({ path, name: nameOf(path) }))
 }
 
-let entries: Entry[] | undefined
+let entries: SearchEntry[] | undefined
 
 /** One entry of the search for each section of the guides, the reference and the changelog. */
-export const manualEntries = (root: string): Entry[] => {
+export const manualEntries = (root: string): SearchEntry[] => {
   entries ??= listManual(root)
     .filter(({ path }) => /^(?:docs\/(?:reference\/)?)?[^/]+\.md$/.test(path))
     .flatMap(({ path, name }) => {
       const sections = sectionsOf(readFileSync(join(root, path), 'utf8'))
       return sections.map(
-        ({ title, anchor, text }, i): Entry => ({
+        ({ title, anchor, text }, i): SearchEntry => ({
           kind: 'manual',
           title,
           detail: i === 0 ? '' : sections[0]!.title,

@@ -11,10 +11,10 @@ import {
   applicationEntries,
   clusterEntries,
   consoleEntries,
-  type Entry,
   entryKinds,
   findEntries,
   pageEntries,
+  type SearchEntry,
   serviceEntries,
 } from '../../views/help/search-entries.ts'
 import { containersOf } from '../checks/containers.ts'
@@ -99,14 +99,14 @@ const pagesFor = (caller: Caller, { config }: AppContext, site: readonly Route[]
   pageEntries(config.mode).filter(({ href }) => mayOpen(caller, href, site))
 
 /** The examples of the manual name common guests, so beside objects of the cluster only its headings count. */
-const sectionsFor = ({ config }: AppContext, q: string, hasObjects: boolean): Entry[] => {
+const sectionsFor = ({ config }: AppContext, q: string, hasObjects: boolean): SearchEntry[] => {
   if (!/\p{L}{3}/u.test(q)) return []
   const all = manualEntries(config.root)
   const wanted = hasObjects ? all.map((one) => ({ ...one, keywords: '' })) : all
   return findEntries(wanted, q).slice(0, MAX_SECTIONS)
 }
 
-const servicesIn = (app: AppContext): Entry[] => {
+const servicesIn = (app: AppContext): SearchEntry[] => {
   const snapshot = app.cluster.snapshot()
   return [
     ...applicationEntries(app.applications.list()),
@@ -127,7 +127,7 @@ const objectsFor = (caller: Caller, app: AppContext) => {
   ].filter(({ action }) => !action || covers(caller.scope, 'operate'))
 }
 
-const entryJson = ({ kind, title, detail, href, action }: Entry) => ({
+const entryJson = ({ kind, title, detail, href, action }: SearchEntry) => ({
   kind,
   title,
   detail: action?.whyNot ?? detail,

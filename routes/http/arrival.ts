@@ -3,13 +3,20 @@ import { isIP } from 'node:net'
 import { proxyList } from '../../lib/base/address.ts'
 import { singleValues } from '../../lib/base/config/schema.ts'
 import type { AppContext } from '../context.ts'
-import { type Client, claimsHttps, isExposed, peerOf, proxiesOf, seenByProxy } from './client.ts'
+import {
+  claimsHttps,
+  type HttpClient,
+  isExposed,
+  peerOf,
+  proxiesOf,
+  seenByProxy,
+} from './client.ts'
 import { bareName, createHostRule, isPublicName } from './origin.ts'
 import type { Ctx } from './respond.ts'
 
 export type Arrival = {
-  peer: Client
-  client: Client
+  peer: HttpClient
+  client: HttpClient
   unknownName: string | undefined
   /** Others in the network can read this request. */
   isExposed: boolean
@@ -18,9 +25,9 @@ export type Arrival = {
 export type Arrivals = {
   read(c: Ctx): Arrival
   /** Offers a refused name to the admins. */
-  noteRefusal(host: string, client: Client): void
+  noteRefusal(host: string, client: HttpClient): void
   /** Offers an unknown proxy to the admins. Call it once the caller is known. */
-  noteProxy(c: Ctx, peer: Client): void
+  noteProxy(c: Ctx, peer: HttpClient): void
 }
 
 export const createArrivals = (
@@ -33,7 +40,7 @@ export const createArrivals = (
   const mayUseAnyName = proxyList(config.server.proxiesOfFile ?? [])
   const isKnown = (host: string) => isConfigured(host) || auth.hosts.hasName(bareName(host))
 
-  const findUnknownName = (peer: Client, client: Client): string | undefined => {
+  const findUnknownName = (peer: HttpClient, client: HttpClient): string | undefined => {
     if (!isKnown(client.host)) return client.host
     if (peer.host === client.host || mayUseAnyName(peer.from)) return undefined
     // A page that uses DNS rebinding can send X-Forwarded-Host, and NAT can give it the address of the proxy.

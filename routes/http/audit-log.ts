@@ -6,7 +6,7 @@ import { clean } from '../../lib/base/log.ts'
 import type { AppContext } from '../context.ts'
 import type { Ctx } from './respond.ts'
 
-export type Action =
+export type RouteAuditAction =
   | 'alert-channel.add'
   | 'alert-channel.change'
   | 'alert-channel.invite'
@@ -79,7 +79,7 @@ const LONGEST_NAME = 40
 const asName = (typed: string) => clean(typed).slice(0, LONGEST_NAME)
 
 /** The account or key of a row as its target, so that the table names it. */
-const aboutAccess = (what: Action, { name, before, role }: Record<string, unknown>) => {
+const aboutAccess = (what: RouteAuditAction, { name, before, role }: Record<string, unknown>) => {
   const kind = /^(account|token|wall-key|name|proxy)\./.exec(what)?.[1]
   if (!kind || name === undefined) return {}
   return {
@@ -92,7 +92,7 @@ const aboutAccess = (what: Action, { name, before, role }: Record<string, unknow
 export const record = (
   c: Ctx,
   { auditLog }: Pick<AppContext, 'auditLog'>,
-  what: Action,
+  what: RouteAuditAction,
   outcome: 'done' | 'refused',
   { who, ...args }: { who?: string; [detail: string]: string | number | undefined } = {},
 ): void => {

@@ -4,15 +4,15 @@ import { days } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { type Caller, personCaller } from '../../lib/safety/accounts/auth.ts'
-import type { Session } from '../../lib/safety/accounts/sessions.ts'
+import type { LoginSession } from '../../lib/safety/accounts/sessions.ts'
 import type { Key } from '../../lib/safety/accounts/tokens.ts'
 import type { AppContext } from '../context.ts'
-import type { Client } from './client.ts'
+import type { HttpClient } from './client.ts'
 import { keepCookie, readCookies } from './cookies.ts'
 import type { Ctx } from './respond.ts'
 
 /** The caller and how it was authenticated. An unknown bearer token has no caller, nor have cookies of several accounts (`rivals`). */
-export type Identity = {
+export type CallerIdentity = {
   caller: Caller | undefined
   by: 'local' | 'bearer' | 'session' | 'wall' | 'rivals' | 'nothing'
 }
@@ -35,15 +35,19 @@ const firstOf = <T>(values: readonly string[], find: (value: string) => T | unde
 export const bearerOf = (
   c: Ctx,
   { auth }: Pick<AppContext, 'auth'>,
-  { from }: Client,
-): Identity | undefined => {
+  { from }: HttpClient,
+): CallerIdentity | undefined => {
   const secret = OUR_TOKEN.exec(c.req.header('authorization') ?? '')?.[1]
   if (secret === undefined) return undefined
   const key = auth.tokens.find(secret, from)
   return { by: 'bearer', caller: key && ofKey('machine', key, from) }
 }
 
-export const callerOf = (c: Ctx, { auth }: Pick<AppContext, 'auth'>, client: Client): Identity => {
+export const callerOf = (
+  c: Ctx,
+  { auth }: Pick<AppContext, 'auth'>,
+  client: HttpClient,
+): CallerIdentity => {
   const { from } = client
   // A token on the control socket (`jarvis mcp`) gives the rights of that token only.
   if (c.env?.local && c.req.header('authorization') === undefined)
@@ -68,7 +72,7 @@ export const callerOf = (c: Ctx, { auth }: Pick<AppContext, 'auth'>, client: Cli
     : { by: 'nothing', caller: undefined }
 }
 
-const ofSession = ({ id, account: name, ...session }: Session, from: string): Caller =>
+const ofSession = ({ id, account: name, ...session }: LoginSession, from: string): Caller =>
   personCaller({ name, ...session }, { from, session: { id } })
 
 /** The command line: anybody with a shell on this host. It counts as a machine, not as a person. */
@@ -102,7 +106,7 @@ const WALL_AGE_S = days(400) / 1000
  * neither visible on a wall screen nor in its history. Returns an error for an unknown key and
  * undefined for every other request.
  */
-export const exchangeWallKey = (c: Ctx, { auth }: Pick<AppContext, 'auth'>, client: Client) => {
+export const exchangeWallKey = (c: Ctx, { auth }: Pick<AppContext, 'auth'>, client: HttpClient) => {
   const url = new URL(c.req.url)
   const key = url.searchParams.get('key')
   if (key === null || !/^\/(wall|jarvis)(\/|$)/.test(url.pathname) || c.req.method !== 'GET')

@@ -9,9 +9,9 @@ import type { TLSSocket } from 'node:tls'
 import type { Context } from 'hono'
 import { proxyList } from '../../lib/base/address.ts'
 import { isLoopbackHost } from '../../lib/safety/certificates/names.ts'
-import type { AppContext, Env } from '../context.ts'
+import type { AppContext, HttpEnv } from '../context.ts'
 
-export type Client = {
+export type HttpClient = {
   /** The address, `local` for the control socket, `unknown` where there is no socket. */
   from: string
   https: boolean
@@ -33,7 +33,7 @@ export const proxiesOf = ({ config, auth }: Pick<AppContext, 'config' | 'auth'>)
 }
 
 /** The other end of the connection, which may be a proxy. */
-export const peerOf = (c: Context<Env>): Client => {
+export const peerOf = (c: Context<HttpEnv>): HttpClient => {
   const url = new URL(c.req.url)
   const socket = c.env?.incoming?.socket as TLSSocket | undefined
   const host = c.req.header('host') ?? url.host
@@ -43,21 +43,24 @@ export const peerOf = (c: Context<Env>): Client => {
 }
 
 /** Whether a request says that it began as HTTPS. Anybody can say so. */
-export const claimsHttps = (c: Context<Env>): boolean =>
+export const claimsHttps = (c: Context<HttpEnv>): boolean =>
   last(c.req.header('x-forwarded-proto'))?.toLowerCase() === 'https'
 
 /** The client of a request that does not pass through Hono. */
-export const clientOfMessage = ({ socket, headers }: IncomingMessage, proxies: Proxies): Client => {
+export const clientOfMessage = (
+  { socket, headers }: IncomingMessage,
+  proxies: Proxies,
+): HttpClient => {
   const from = plainAddress(socket.remoteAddress ?? 'unknown')
   const peer = { from, https: (socket as TLSSocket).encrypted === true, host: headers.host ?? '' }
   return seenByProxy(peer, (name) => headers[name]?.toString(), proxies)
 }
 
 export const seenByProxy = (
-  peer: Client,
+  peer: HttpClient,
   header: (name: string) => string | undefined,
   { has, tellsVisitors }: Proxies,
-): Client => {
+): HttpClient => {
   if (!has(peer.from)) return peer
   const visitors = tellsVisitors(peer.from) ? header('x-forwarded-for') : undefined
   const proto = last(header('x-forwarded-proto'))

@@ -1,6 +1,6 @@
 /** The cookies that prove who somebody is, or that a login has begun (`step`). Their names depend on the scheme. */
 import { deleteCookie, generateCookie, setCookie } from 'hono/cookie'
-import type { Client } from './client.ts'
+import type { HttpClient } from './client.ts'
 import type { Ctx } from './respond.ts'
 
 const names = {
@@ -16,21 +16,21 @@ export type ProofCookie = keyof typeof names
  * who can change plain http or another subdomain can plant one. Browsers refuse the prefix over plain
  * http, which therefore has names of its own; a cookie of one scheme is never read over the other.
  */
-export const cookieName = (cookie: ProofCookie, { https }: Pick<Client, 'https'>): string =>
+export const cookieName = (cookie: ProofCookie, { https }: Pick<HttpClient, 'https'>): string =>
   https ? `__Host-${names[cookie]}` : names[cookie]
 
 /**
  * Browsers share cookies among the ports of a host, so a second Jarvis there replaces the plain one. A
  * copy with the port in its name stays. Programs, and logins of earlier releases, have only the plain one.
  */
-const namesOf = (cookie: ProofCookie, client: Client): string[] => {
+const namesOf = (cookie: ProofCookie, client: HttpClient): string[] => {
   const name = cookieName(cookie, client)
   const port = /:(\d{1,5})$/.exec(client.host)?.[1] ?? (client.https ? 443 : 80)
   return cookie === 'session' || cookie === 'wall' ? [name, `${name}_${port}`] : [name]
 }
 
 /** No access for scripts and other sites. `__Host-` needs Secure and the path `/`, also to delete. */
-const flagsFor = ({ https }: Client) =>
+const flagsFor = ({ https }: HttpClient) =>
   ({ path: '/', httpOnly: true, sameSite: 'Lax', secure: https }) as const
 
 /** Each one is looked up in the database. Browsers keep 180 for a domain, so none can hide the right one. */
@@ -55,7 +55,7 @@ export const cookieValues = (header: string | undefined, name: string): string[]
     .slice(0, MAX_COOKIES)
 
 /** A Set-Cookie header for a cookie that lasts until the browser closes. */
-export const cookieLine = (cookie: ProofCookie, secret: string, client: Client): string =>
+export const cookieLine = (cookie: ProofCookie, secret: string, client: HttpClient): string =>
   generateCookie(cookieName(cookie, client), secret, flagsFor(client))
 
 export const keepCookie = (c: Ctx, cookie: ProofCookie, secret: string, maxAgeS: number): void => {

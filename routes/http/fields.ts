@@ -1,7 +1,12 @@
 /** Fields that several forms have. JSON may send numbers where forms send digits. */
 
 import * as z from 'zod'
-import { type Amount, parseAmount, type Unit, whyUnclear } from '../../lib/base/input/values.ts'
+import {
+  type Amount,
+  type AmountUnit,
+  parseAmount,
+  whyUnclear,
+} from '../../lib/base/input/values.ts'
 
 const asText = (value: unknown) => (typeof value === 'number' ? String(value) : value)
 
@@ -35,12 +40,12 @@ export const maybeWhole = (min: number, max: number, expected?: string) =>
   amount(between(min, max, expected).optional(), { isWhole: true }).optional()
 
 /** A whole number of `unit`, which may be typed with another: `2G` for MiB, `2 days` for hours. */
-export const wholeIn = (unit: Unit, min: number, max: number) =>
+export const wholeIn = (unit: AmountUnit, min: number, max: number) =>
   amount(between(min, max, `expected ${min} to ${max} ${unit}`), { unit, isWhole: true })
 
 /** The same, but optional. */
 export const maybeWholeIn = (
-  unit: Unit,
+  unit: AmountUnit,
   min: number,
   max: number,
   expected = `expected ${min} to ${max} ${unit}`,

@@ -17,10 +17,10 @@ export const retryAfter = (c: Ctx, { details }: AppError): void => {
   if (details?.retryAfter) c.header('Retry-After', details.retryAfter)
 }
 
-export type Tried<T> = { value: T; error?: undefined } | { error: AppError }
+export type FormAttempt<T> = { value: T; error?: undefined } | { error: AppError }
 
 /** The value, or the error that it failed with. Internal errors are thrown. */
-export const known = async <T>(work: Promise<T>): Promise<Tried<T>> => {
+export const known = async <T>(work: Promise<T>): Promise<FormAttempt<T>> => {
   try {
     return { value: await work }
   } catch (error) {

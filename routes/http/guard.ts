@@ -8,15 +8,15 @@ import type { MiddlewareHandler } from 'hono'
 import { bodyLimit } from 'hono/body-limit'
 import { minutes, seconds } from '../../lib/base/clock.ts'
 import { AppError, errorText } from '../../lib/base/errors.ts'
-import { type Limit, limits, limitText } from '../../lib/base/limits.ts'
+import { type InputLimit, limits, limitText } from '../../lib/base/limits.ts'
 import { isRunToken, limitAdvice } from '../../lib/base/requester.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { type Caller, covers, type Scope } from '../../lib/safety/accounts/auth.ts'
 import { unconfirmedLogin } from '../../lib/safety/accounts/login.ts'
 import { isWall } from '../cluster/wall.ts'
-import type { AppContext, Env } from '../context.ts'
+import type { AppContext, HttpEnv } from '../context.ts'
 import { type Arrival, createArrivals } from './arrival.ts'
-import { bearerOf, callerOf, exchangeWallKey, type Identity } from './caller.ts'
+import { bearerOf, type CallerIdentity, callerOf, exchangeWallKey } from './caller.ts'
 import { dropPlantedCookies } from './cookies.ts'
 import { createFailures, type Failures } from './errors.ts'
 import { mayDemandHttps, setHeaders } from './headers.ts'
@@ -24,7 +24,7 @@ import { foreignSender, hostRefused, isSafe, isStream } from './origin.ts'
 import type { RefusalLog } from './refusals.ts'
 import { notPerson } from './request.ts'
 import { type Ctx, formOf } from './respond.ts'
-import { type Access, type Route, routeOf } from './route.ts'
+import { type Route, type RouteAccess, routeOf } from './route.ts'
 import { demandHttps } from './to-https.ts'
 
 /** Longer than the 25 s after which an action answers 202. */
@@ -35,7 +35,7 @@ const MAX_ACTION_TIME = minutes(2)
 /** Options for tests: host name of this machine. */
 export type GuardOptions = { machine?: string }
 
-export const guard = (app: AppContext, options: GuardOptions = {}): MiddlewareHandler<Env> => {
+export const guard = (app: AppContext, options: GuardOptions = {}): MiddlewareHandler<HttpEnv> => {
   const arrivals = createArrivals(app, options.machine)
   const failures = createFailures(app)
   const { refusals } = app
@@ -112,7 +112,7 @@ const needsKnownName = (c: Ctx, route: Route | undefined): boolean =>
  * themselves. An unknown token proves nothing: any page can add an Authorization header to a forged
  * login. MCP requires the check in any case (specification 2025-11-25, transports).
  */
-const isGuarded = (c: Ctx, { by, caller }: Identity, route: Route | undefined) =>
+const isGuarded = (c: Ctx, { by, caller }: CallerIdentity, route: Route | undefined) =>
   by !== 'local' &&
   (route?.ownOrigin === true ||
     (!(by === 'bearer' && caller) && (!isSafe(c.req.method) || isStream(c) || endless(route))))
@@ -131,7 +131,7 @@ const forged = (sender: string) =>
  */
 const createAccessCheck =
   (refusals: RefusalLog, failures: Failures) =>
-  (c: Ctx, { caller, by }: Identity, route: Route | undefined) => {
+  (c: Ctx, { caller, by }: CallerIdentity, route: Route | undefined) => {
     if (by === 'rivals') dropPlantedCookies(c, 'session')
     if (route?.scope === 'none') return undefined
     if (by === 'rivals') return failures.answer(c, rivalSessions())
@@ -148,7 +148,10 @@ export const mayOpen = (caller: Caller, path: string, site: readonly Route[]): b
     (one) => one.method === 'get' && one.path === path.split(/[?#]/)[0] && !whyNot(caller, one),
   )
 
-const whyNot = (caller: Caller, { scope, anyRole, person, runs }: Access): AppError | undefined => {
+const whyNot = (
+  caller: Caller,
+  { scope, anyRole, person, runs }: RouteAccess,
+): AppError | undefined => {
   if (isRunToken(caller.token) && !runs)
     return new AppError('forbidden', 'The token of a run opens only the relay and MCP.')
   const isOpen = scope === 'none' || (anyRole && caller.session !== undefined)
@@ -180,7 +183,7 @@ const tooFewRights = (caller: Caller, needed: Scope): AppError => {
 const rights = { view: 'read-only access', operate: 'no access to settings', admin: 'full access' }
 
 /** Redirects browsers to the login; other clients are told how to authenticate. */
-const demandLogin = (c: Ctx, by: Identity['by'], failures: Failures) => {
+const demandLogin = (c: Ctx, by: CallerIdentity['by'], failures: Failures) => {
   const isPage = formOf(c) === 'html' && (c.req.header('accept') ?? '').includes('text/html')
   // A wall screen has no keyboard, so its page explains how to get a key.
   const isPageVisit = isPage && !isWall(c.req.path)
@@ -216,7 +219,7 @@ const unknownCaller = () =>
 
 /** Counts the received bytes, because Content-Length may be wrong. */
 const limitBody = (failures: Failures) => {
-  const limit = (body: Limit) =>
+  const limit = (body: InputLimit) =>
     bodyLimit({
       // A form takes up to nine bytes for a character.
       maxSize: body.most * (body.unit === 'bytes' ? 1 : 10),

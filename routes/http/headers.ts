@@ -1,7 +1,7 @@
 /** Security headers of every response. */
 import type { Context } from 'hono'
-import type { AppContext, Env } from '../context.ts'
-import type { Client } from './client.ts'
+import type { AppContext, HttpEnv } from '../context.ts'
+import type { HttpClient } from './client.ts'
 
 /**
  * The content security policy. `nonce` allows one style element: a page that needs it sets the
@@ -50,7 +50,7 @@ const HSTS = 'max-age=31536000'
  * never with its own authority: if that is lost, browsers could not even reach the page that trusts a new one.
  */
 export const mayDemandHttps = (
-  { https, host }: Pick<Client, 'https' | 'host'>,
+  { https, host }: Pick<HttpClient, 'https' | 'host'>,
   { certificates }: Pick<AppContext, 'certificates'>,
 ): boolean => https && !/:\d+$/.test(host) && !certificates.isOwn()
 
@@ -69,7 +69,7 @@ export const jarvisHeaders = ({
 })
 
 export const setHeaders = (
-  c: Context<Env>,
+  c: Context<HttpEnv>,
   { mayKeep, ...jarvis }: HeaderOptions & { mayKeep: boolean },
 ) => {
   const headers = c.res.headers

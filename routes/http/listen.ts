@@ -11,12 +11,15 @@ import '@hono/node-server/utils/response'
 import { createAdaptorServer } from '@hono/node-server'
 import type { Config } from '../../lib/base/config/config.ts'
 import { AppError } from '../../lib/base/errors.ts'
-import type { Env } from '../context.ts'
+import type { HttpEnv } from '../context.ts'
 import { createSockets } from '../terminals/socket.ts'
 import { sharePort } from './share-port.ts'
-import { addVirtualHosts, type VirtualHosts } from './virtual-hosts.ts'
+import { addVirtualHosts, type VirtualHostRouter } from './virtual-hosts.ts'
 
-export type Fetch = (request: Request, env?: Env['Bindings']) => Response | Promise<Response>
+export type RequestHandler = (
+  request: Request,
+  env?: HttpEnv['Bindings'],
+) => Response | Promise<Response>
 
 /** PEM texts. */
 export type CertificatePair = { cert: string; key: string }
@@ -35,14 +38,14 @@ export type Listening = {
 }
 
 /** Time limits for receiving a request (slow loris), milliseconds. */
-export type Patience = { headers: number; request: number; lookEvery: number }
+export type RequestTimeouts = { headers: number; request: number; lookEvery: number }
 
 /** Node checks only every 30 s by default, which turns 10 s for the headers into up to 40 s. */
-export const usualPatience: Patience = { headers: 10_000, request: 30_000, lookEvery: 1000 }
+export const usualPatience: RequestTimeouts = { headers: 10_000, request: 30_000, lookEvery: 1000 }
 
 type ListenOptions = {
-  patience?: Patience | undefined
-  hosts?: VirtualHosts | undefined
+  patience?: RequestTimeouts | undefined
+  hosts?: VirtualHostRouter | undefined
   /** The address of this machine in its network. */
   address?: string | undefined
 }
@@ -50,7 +53,7 @@ type ListenOptions = {
 /** Listens. Throws `conflict` if the port is in use and `forbidden` if it needs more rights. */
 export const listen = async (
   { server: asked, mode }: Config,
-  fetch: Fetch,
+  fetch: RequestHandler,
   { patience = usualPatience, hosts, address }: ListenOptions = {},
 ): Promise<Listening> => {
   const limits = limitsOf(patience)
@@ -118,7 +121,7 @@ const withoutOffer = ({ method, url, httpVersion, rawHeaders }: IncomingMessage)
 /** Bytes. Another site in the same domain can make a browser send 180 cookies of 4 kB. */
 const MAX_HEADERS = 768 * 1024
 
-const limitsOf = ({ headers, request, lookEvery }: Patience) => ({
+const limitsOf = ({ headers, request, lookEvery }: RequestTimeouts) => ({
   maxHeaderSize: MAX_HEADERS,
   headersTimeout: headers,
   requestTimeout: request,

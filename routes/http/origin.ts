@@ -10,8 +10,8 @@ import type { Config } from '../../lib/base/config/config.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { clean } from '../../lib/base/log.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Env } from '../context.ts'
-import type { Client } from './client.ts'
+import type { HttpEnv } from '../context.ts'
+import type { HttpClient } from './client.ts'
 
 type Server = Pick<Config['server'], 'hosts' | 'url'>
 
@@ -62,7 +62,7 @@ const SAFE = /^(GET|HEAD|OPTIONS)$/
 export const isSafe = (method: string) => SAFE.test(method)
 
 /** A stream or a WebSocket: a GET that is checked like a write. */
-export const isStream = (c: Context<Env>) =>
+export const isStream = (c: Context<HttpEnv>) =>
   c.req.header('upgrade') !== undefined ||
   (c.req.header('accept') ?? '').includes('text/event-stream')
 
@@ -72,8 +72,8 @@ export const isStream = (c: Context<Env>) =>
  * checked if it is present. JSON bodies are checked too, unlike in `hono/csrf`.
  */
 export const foreignSender = (
-  c: Context<Env>,
-  client: Client,
+  c: Context<HttpEnv>,
+  client: HttpClient,
   { url }: Pick<Server, 'url'>,
 ): string | undefined => {
   const site = c.req.header('sec-fetch-site')
@@ -90,11 +90,11 @@ export const foreignSender = (
 }
 
 /** Browsers always send an Origin with a WebSocket, but old ones do not with a stream. */
-const needsOrigin = (c: Context<Env>) =>
+const needsOrigin = (c: Context<HttpEnv>) =>
   !isSafe(c.req.method) || c.req.header('upgrade') !== undefined
 
 /** Whether an Origin or a Referer is that of the requested host, or of `url`. */
-export const isOwnOrigin = (text: string, { host, https }: Client, url?: string): boolean => {
+export const isOwnOrigin = (text: string, { host, https }: HttpClient, url?: string): boolean => {
   const sender = parsed(text)
   const own = parsed(`${https ? 'https' : 'http'}://${host}`)
   if (!sender || !own) return false

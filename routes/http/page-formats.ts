@@ -4,10 +4,18 @@ import { AppError } from '../../lib/base/errors.ts'
 import type { PageBody } from '../../views/cluster/page-header.ts'
 import { type RangeName, rangeNames } from '../../views/cluster/time-range.ts'
 import type { AppContext } from '../context.ts'
-import { type Ctx, type Form, formOf, sendJson, sendPage, sendText, varies } from './respond.ts'
+import {
+  type Ctx,
+  formOf,
+  type ResponseFormat,
+  sendJson,
+  sendPage,
+  sendText,
+  varies,
+} from './respond.ts'
 
 /** `?as=json` and `?as=text` override the headers, so that links can choose the format. */
-export const formIn = (c: Ctx): Form => {
+export const formIn = (c: Ctx): ResponseFormat => {
   const as = c.req.query('as')
   if (as === undefined) return formOf(c)
   if (as === 'html' || as === 'text' || as === 'json') return as

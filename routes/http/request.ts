@@ -14,10 +14,10 @@ export const callerIn = (c: Ctx): Caller => {
   return caller
 }
 
-export type Person = { kind: 'person'; name: string; from: string; session: string }
+export type PersonCaller = { kind: 'person'; name: string; from: string; session: string }
 
 /** The person who has logged in with a browser. Throws `forbidden` for machines and wall keys. */
-export const personIn = (c: Ctx): Person => {
+export const personIn = (c: Ctx): PersonCaller => {
   const { kind, session, name, from } = callerIn(c)
   if (kind === 'person' && session) return { kind, name, from, session: session.id }
   throw notPerson()

@@ -10,16 +10,16 @@ import type { Caller } from '../../lib/safety/accounts/auth.ts'
 import { safeJson, shown } from '../../views/components/safe-text.ts'
 import { page as drawn, type Html, type Page, type Surroundings } from '../../views/layout.ts'
 import { isDense, lookOf } from '../account/appearance.ts'
-import type { AppContext, Env } from '../context.ts'
+import type { AppContext, HttpEnv } from '../context.ts'
 import { listUnused } from '../help/unused.ts'
 import { safetyNow } from '../safety/status.ts'
 import { assetsOf, buildOf, pageScripts } from './static-files.ts'
 
-export type Form = 'html' | 'text' | 'json'
+export type ResponseFormat = 'html' | 'text' | 'json'
 
 declare const answers: unique symbol
 /** A request that may be answered with this JSON; by default with none. `answers` exists only for the compiler. */
-export type Ctx<Json = never> = Context<Env> & { [answers]?: (json: Json) => void }
+export type Ctx<Json = never> = Context<HttpEnv> & { [answers]?: (json: Json) => void }
 
 /** The JSON that a schema describes: `JsonOf<typeof shape>`. */
 export type JsonOf<Schema extends () => z.ZodType> = ReadOnly<z.output<ReturnType<Schema>>>
@@ -50,7 +50,7 @@ const TERMINAL = /^(curl|wget|httpie)\b/i
  * The format of a response: by Accept, else text for terminal clients, else HTML. Paths below /api
  * and /mcp have one format only.
  */
-export const formOf = (c: Ctx): Form => {
+export const formOf = (c: Ctx): ResponseFormat => {
   if (c.req.path.startsWith('/api/') || c.req.path === paths.mcp()) return 'json'
   const accept = c.req.header('accept') ?? ''
   if (accept.includes('text/html')) return 'html'

@@ -4,17 +4,17 @@ import type { Context, Handler } from 'hono'
 import { matchedRoutes } from 'hono/route'
 import type * as z from 'zod'
 import { type AppError, toAppError } from '../../lib/base/errors.ts'
-import type { Limit } from '../../lib/base/limits.ts'
+import type { InputLimit } from '../../lib/base/limits.ts'
 import type { Caller, Scope } from '../../lib/safety/accounts/auth.ts'
-import type { App, AppContext, Env } from '../context.ts'
+import type { App, AppContext, HttpEnv } from '../context.ts'
 import { canRetry, retryAfter } from './form-errors.ts'
 import { atSite, chosenSite } from './one-site.ts'
 import { type Forms, send } from './page-formats.ts'
 import { callerIn } from './request.ts'
 import { type Ctx, formOf, type JsonOf, sendJson, sendText, varies } from './respond.ts'
-import { checkBody, checkQuery, type Fields, readBody, textsOf } from './validate.ts'
+import { checkBody, checkQuery, type FormFields, readBody, textsOf } from './validate.ts'
 
-export type Method = 'get' | 'post' | 'put' | 'delete'
+export type RouteMethod = 'get' | 'post' | 'put' | 'delete'
 
 export type MediaType =
   | 'text/html'
@@ -34,7 +34,7 @@ export type MediaType =
 export const pageTypes: readonly MediaType[] = ['text/html', 'text/plain']
 
 /** Who may use a route. The guard reads it from the declaration that the request has matched. */
-export type Access = {
+export type RouteAccess = {
   /** `none`: open to everybody, logged in or not. */
   scope: 'none' | Scope
   /** People need no scope, because it concerns their own account; tokens do. */
@@ -47,7 +47,7 @@ export type Access = {
    * In place of the usual limits: size of the body, and ms until the answer begins. `handler`: it gets
    * the body unread, and must limit it.
    */
-  limits?: { body?: Limit | 'handler'; ms?: number }
+  limits?: { body?: InputLimit | 'handler'; ms?: number }
   /** Only a person who has logged in with a browser, never a token; a text says so for this route. */
   person?: true | string | { message: string; next: string }
   /** Requests of other sites are refused even if they carry a token. */
@@ -71,8 +71,8 @@ export type TaintSource = string | { conversation: number }
 
 type Outcome<Schema = z.ZodType> = string | { summary: string; response: () => Schema }
 
-type Description = Access & {
-  method: Method | readonly Method[]
+type Description = RouteAccess & {
+  method: RouteMethod | readonly RouteMethod[]
   /** As Hono writes it: `/terminals/:id/name`. */
   path: string
   summary: string
@@ -110,17 +110,17 @@ export type Declaration<Body, Query, Param extends string, Schema, Other> = Omit
   response?: () => Schema
   outcomes?: Record<number, Outcome<Other>>
   /** Shows the page with its form again after a mistake; scripts get the error itself. */
-  again?: (mistake: Mistake<Param>, app: AppContext) => Response | Promise<Response>
+  again?: (mistake: FormMistake<Param>, app: AppContext) => Response | Promise<Response>
   /** Also when STOP refuses it, so that a long text is not lost. */
   againAtStop?: boolean
 }
 
-export type Mistake<Param extends string = string> = {
+export type FormMistake<Param extends string = string> = {
   c: Ctx
   params: Record<Param, string>
   error: AppError
   /** What was typed into the form. */
-  typed: Fields
+  typed: FormFields
 }
 
 export type RouteRequest<Body, Query, Param extends string, Json> = {
@@ -188,7 +188,7 @@ export const route = <
   return { params: {}, ...described, run }
 }
 
-const requestOf = (c: Context<Env>, app: AppContext, checked: object) => ({
+const requestOf = (c: Context<HttpEnv>, app: AppContext, checked: object) => ({
   ...checked,
   c,
   get caller() {
@@ -208,7 +208,7 @@ const declarations = new WeakMap<object, Route>()
 /** Binds the routes in this order; the first that matches a request answers it. */
 export const bindRoutes = (router: App, app: AppContext, routes: readonly Route[]): void => {
   for (const one of routes) {
-    const handler: Handler<Env> = (c) => {
+    const handler: Handler<HttpEnv> = (c) => {
       if (c.get('route') !== one) throw new Error(`The guard has not admitted ${one.path}.`)
       return one.run(c, app)
     }
@@ -222,7 +222,7 @@ export const bindRoutes = (router: App, app: AppContext, routes: readonly Route[
 }
 
 /** The declaration whose handler will answer this request; undefined if there is none. */
-export const routeOf = (c: Context<Env>): Route | undefined => {
+export const routeOf = (c: Context<HttpEnv>): Route | undefined => {
   for (const { handler } of matchedRoutes(c)) {
     const declared = declarations.get(handler)
     if (declared) return declared

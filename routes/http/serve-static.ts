@@ -6,7 +6,7 @@ import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { type Encoding, encodingFor } from '../compress.ts'
 import { route } from './route.ts'
-import { type Asset, assetsOf, type Bytes } from './static-files.ts'
+import { type Asset, type AssetBytes, assetsOf } from './static-files.ts'
 
 const SERVICE_WORKER = 'service-worker.js'
 
@@ -49,7 +49,7 @@ const packingFor = ({ type }: Asset, accepted: string | undefined): Encoding | u
 const pack = { br: promisify(brotliCompress), gzip: promisify(gzip) }
 
 /** Compresses each file once per encoding, off the main thread. */
-const packed = (asset: Asset, packing: Encoding): Promise<Bytes> => {
+const packed = (asset: Asset, packing: Encoding): Promise<AssetBytes> => {
   const before = asset.packed.get(packing)
   if (before) return before
   const made = pack[packing](asset.body).then((body) => new Uint8Array(body))

@@ -72,12 +72,12 @@ const types: Record<string, string> = {
   '.woff2': 'font/woff2',
 }
 
-export type Bytes = Uint8Array<ArrayBuffer>
+export type AssetBytes = Uint8Array<ArrayBuffer>
 export type Asset = {
-  body: Bytes
+  body: AssetBytes
   hash: string
   type: string
-  packed: Map<Encoding, Promise<Bytes>>
+  packed: Map<Encoding, Promise<AssetBytes>>
 }
 export type Assets = { url(name: string): string; find(name: string): Asset | undefined }
 

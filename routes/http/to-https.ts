@@ -6,7 +6,7 @@ import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { isWall } from '../cluster/wall.ts'
 import type { AppContext } from '../context.ts'
-import type { Identity } from './caller.ts'
+import type { CallerIdentity } from './caller.ts'
 import { isForwarded, peerOf } from './client.ts'
 import { isSafe, isStream } from './origin.ts'
 import { type Ctx, formOf } from './respond.ts'
@@ -16,7 +16,7 @@ import type { Route } from './route.ts'
 export const demandHttps = async (
   c: Ctx,
   app: Pick<AppContext, 'certificates' | 'config'>,
-  { caller, by }: Identity,
+  { caller, by }: CallerIdentity,
   route: Route | undefined,
 ): Promise<Response | AppError | undefined> => {
   // A token that its account limits today gets its rights back with that account.

@@ -10,7 +10,7 @@ import { shown } from '../../views/components/safe-text.ts'
 import type { Ctx } from './respond.ts'
 
 /** The texts of a form, by field. */
-export type Fields = Record<string, string>
+export type FormFields = Record<string, string>
 
 /**
  * The fields of a form or JSON body; a repeated field is an array. A missing body is an empty one
@@ -64,7 +64,7 @@ const parse = (text: string): unknown => {
   )
 }
 
-export const textsOf = (body: Record<string, unknown>): Fields =>
+export const textsOf = (body: Record<string, unknown>): FormFields =>
   Object.fromEntries(
     Object.entries(body).filter((field): field is [string, string] => typeof field[1] === 'string'),
   )

@@ -3,14 +3,14 @@ import { type IncomingMessage, type Server, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 
 /** Returns what answers a request; undefined if it is for the site. */
-export type VirtualHosts = (
+export type VirtualHostRouter = (
   request: IncomingMessage,
 ) => ((response: ServerResponse, isWebSocket: boolean) => void) | undefined
 
 /** `upgraded` collects the open WebSockets, which `closeAllConnections` of Node leaves out. */
 export const addVirtualHosts = (
   server: Server,
-  hosts: VirtualHosts,
+  hosts: VirtualHostRouter,
   upgraded: Set<Socket>,
 ): void => {
   const [onRequest] = server.listeners('request')

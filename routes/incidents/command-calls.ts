@@ -5,7 +5,7 @@
 import { isKeyOf } from '../../lib/base/keys.ts'
 import type { ToolName } from '../../lib/base/tools/generated.ts'
 import { OPEN_BRIDGES } from '../../lib/incidents/problems/docker-firewall.ts'
-import type { Target } from '../../lib/incidents/problems/manual.ts'
+import type { ProblemTarget } from '../../lib/incidents/problems/manual.ts'
 import type { ToolStep } from '../../lib/incidents/repairs/plan.ts'
 import type { CommandPolicy } from '../../lib/safety/commands/command-policy.ts'
 import { parseLine, serialise } from '../../lib/safety/commands/syntax.ts'
@@ -112,7 +112,7 @@ const findCall = (
 }
 
 /** Names may be in capitals too, such as a storage `NAS`. So are the chains and targets of iptables. */
-const isPlaceholder = (word: string, { problem, node, detail }: Target): boolean =>
+const isPlaceholder = (word: string, { problem, node, detail }: ProblemTarget): boolean =>
   /^[A-Z][A-Z_]+$/.test(word) &&
   !['ACCEPT', 'DROP', 'FORWARD', node, ...problem.object.split('/'), ...detail.split('/')].includes(
     word,
@@ -122,7 +122,7 @@ const isPlaceholder = (word: string, { problem, node, detail }: Target): boolean
 export const callFor = (
   line: string,
   on: string,
-  target: Target,
+  target: ProblemTarget,
   shell: Pick<CommandPolicy, 'judge'>,
 ): CommandCall | undefined => {
   const { problem, snapshot, node, detail } = target

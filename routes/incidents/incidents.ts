@@ -27,7 +27,7 @@ import {
   incidentsPage,
   incidentsText,
 } from '../../views/incidents/incidents.ts'
-import type { Lead } from '../../views/incidents/lead.ts'
+import type { IncidentLead } from '../../views/incidents/lead.ts'
 import type { ShownRepair } from '../../views/jobs/progress.ts'
 import type { AppContext, RouteServices } from '../context.ts'
 import { text, wholeIn } from '../http/fields.ts'
@@ -163,7 +163,11 @@ const holdsOn = ({ incidents }: RouteServices, object: string) =>
     .filter((hold) => hold.object === object && !hold.kind && !hold.repeats && !isOfOneCheck(hold))
 
 /** A repair that waits for its approval has not begun, and one that had worked says nothing about a relapse. */
-const readRepair = (app: RouteServices, lead: Lead, reader: Requester): ShownRepair | undefined => {
+const readRepair = (
+  app: RouteServices,
+  lead: IncidentLead,
+  reader: Requester,
+): ShownRepair | undefined => {
   const { job, incident, approval } = lead
   // The timeline tells what has become of Jarvis' own tries.
   if (

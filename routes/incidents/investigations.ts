@@ -2,7 +2,7 @@
 
 import * as z from 'zod'
 import {
-  type Diagnosis,
+  type InvestigationDiagnosis,
   toEditCall,
   toScriptCall,
 } from '../../lib/assistant/investigations/diagnosis.ts'
@@ -59,7 +59,10 @@ export const runPlan = route(
   },
 )
 
-const toCall = (incident: number, { edit, cure, step }: Diagnosis): ToolCall | undefined => {
+const toCall = (
+  incident: number,
+  { edit, cure, step }: InvestigationDiagnosis,
+): ToolCall | undefined => {
   if (edit) return toEditCall(edit)
   if (cure) return toScriptCall(cure)
   return step && { tool: 'incident_repair', args: { incident, step: step.step } }

@@ -5,7 +5,7 @@ import { isOptional } from '../../lib/incidents/acknowledged.ts'
 import { quoteError, readServiceError } from '../../lib/incidents/service-log.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { covers } from '../../lib/safety/accounts/auth.ts'
-import type { Lead } from '../../views/incidents/lead.ts'
+import type { IncidentLead } from '../../views/incidents/lead.ts'
 import { hideLogsFrom } from '../chat/hide-logs.ts'
 import type { RouteServices } from '../context.ts'
 import { awaitedApproval } from './awaited-approval.ts'
@@ -13,7 +13,11 @@ import { changesBefore } from './changes.ts'
 import { readLeaveAlone } from './left-alone.ts'
 import { withDifferences } from './watched-files.ts'
 
-export const readLead = (app: RouteServices, reader: Requester, incident: Incident): Lead => {
+export const readLead = (
+  app: RouteServices,
+  reader: Requester,
+  incident: Incident,
+): IncidentLead => {
   const { id, object, outage } = incident
   const mayAct = covers(reader.scope, 'operate')
   const problem = app.incidents.problemsOf(object).find((one) => one.incident === id)

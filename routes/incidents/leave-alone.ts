@@ -12,14 +12,14 @@ import { guestIn, nodeIn, storageIn } from '../http/find-or-404.ts'
 import { backTo } from '../http/request.ts'
 import { route } from '../http/route.ts'
 import { find } from './incidents.ts'
-import { findScope, type Scope } from './left-alone.ts'
+import { findScope, type MuteScope } from './left-alone.ts'
 import { recordLeaveAlone, storedKey } from './mute.ts'
 import { parseWindow } from './objects.ts'
 
 const EXAMPLES = 'incident/12, application/ID, guest/303, node/pve, storage/pve/local or check/NAME'
 
 /** A mute of something that does not exist would protect nothing, so it is refused. */
-const parseScope = (app: AppContext, object: string): Scope => {
+const parseScope = (app: AppContext, object: string): MuteScope => {
   const { kind, ref } = parseKey(object)
   const snapshot = app.cluster.snapshot()
   if (kind === 'incident') return findScope(app, find(app, ref))

@@ -22,19 +22,19 @@ import { readWork } from './announce-work.ts'
 type App = RouteServices
 
 /** `object` is the key of a guest, node, storage or check. */
-export type Subject =
+export type MuteSubject =
   | { incident: Incident }
   | { application: JudgedApplication }
   | { object: string }
 
 /** What a new mute covers. */
-export type Scope = Pick<Mute, 'object' | 'kind' | 'incident'>
+export type MuteScope = Pick<Mute, 'object' | 'kind' | 'incident'>
 
 const listApplications = (app: App, incident: Incident) =>
   app.incidents.applicationsOf({ ...incident, id: incident.problem })
 
 /** An incident covers as little as keeps it quiet: a failing disk must not silence the guests of its node. */
-export const findScope = (app: App, incident: Incident): Scope => {
+export const findScope = (app: App, incident: Incident): MuteScope => {
   const { id, kind, object, severity } = incident
   const [application, other] = listApplications(app, incident)
   if (application && !other) return { object: keyOf('application', application.id), incident: id }
@@ -50,7 +50,7 @@ const nameObject = (app: App, object: string): string => {
   return `the ${kind.replace('-', ' ')} ${ref}`.trim()
 }
 
-const nameScope = (app: App, { object, kind, incident }: Scope): string => {
+const nameScope = (app: App, { object, kind, incident }: MuteScope): string => {
   if (!kind) return `${nameObject(app, object)}${isKeyOf('node', object) ? ' with its guests' : ''}`
   const found = app.incidents.find(incident ?? 0)
   return `“${kindInfo(kind).title}” of ${found ? nameSubject(found) : nameObject(app, object)}`
@@ -69,7 +69,7 @@ const withNode = (app: App, object: string): string[] => {
 const toCheckKey = (name: string): string => keyOf('check', name)
 
 /** Lists the keys whose mutes have a bearing on the subject. */
-const listKeys = (app: App, subject: Subject): string[] => {
+const listKeys = (app: App, subject: MuteSubject): string[] => {
   if ('incident' in subject) {
     const { object, outage } = subject.incident
     const own = listApplications(app, subject.incident).map(({ id }) => keyOf('application', id))
@@ -112,7 +112,7 @@ const listOtherHolds = (
   app: App,
   reader: Requester,
   keys: readonly string[],
-  subject: Subject,
+  subject: MuteSubject,
 ): InForce[] => {
   const incident = 'incident' in subject ? subject.incident.id : undefined
   const application = 'application' in subject ? subject.application : undefined
@@ -148,7 +148,7 @@ const listOtherHolds = (
 export const listMutes = (app: App, reader: Requester): InForce[] =>
   app.incidents.mutes.list().map((mute) => toInForce(app, reader, mute))
 
-const findTarget = (app: App, subject: Subject): Pick<LeaveAlone, 'object' | 'name'> => {
+const findTarget = (app: App, subject: MuteSubject): Pick<LeaveAlone, 'object' | 'name'> => {
   if ('object' in subject) return { object: subject.object, name: nameScope(app, subject) }
   if ('application' in subject)
     return { object: keyOf('application', subject.application.id), name: subject.application.name }
@@ -157,7 +157,7 @@ const findTarget = (app: App, subject: Subject): Pick<LeaveAlone, 'object' | 'na
   return { object: `incident/${subject.incident.id}`, name }
 }
 
-export const readLeaveAlone = (app: App, reader: Requester, subject: Subject): LeaveAlone => {
+export const readLeaveAlone = (app: App, reader: Requester, subject: MuteSubject): LeaveAlone => {
   const keys = listKeys(app, subject)
   const folded = keys.map((key) => key.toLowerCase())
   const isShown = ({ object, kind }: Mute): boolean => {

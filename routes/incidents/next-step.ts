@@ -1,13 +1,13 @@
 /** The address behind the button of an alert. */
 import { paths } from '../../lib/base/urls.ts'
-import { isOffering, type Lead } from '../../views/incidents/lead.ts'
+import { type IncidentLead, isOffering } from '../../views/incidents/lead.ts'
 import { route } from '../http/route.ts'
 import { safeNext } from '../http/safe-redirect.ts'
 import { find } from './incidents.ts'
 import { readLead } from './lead.ts'
 
 /** An alert may be old, so the page follows the present state. The incident begins with its main button. */
-const findPage = (lead: Lead): string => {
+const findPage = (lead: IncidentLead): string => {
   const { approval, mayAct, step, incident } = lead
   if (approval && mayAct) return paths.approval(approval.id)
   const button = isOffering(lead) ? step?.button : undefined

@@ -4,10 +4,10 @@ import { ownerOfRootDisk } from '../../lib/cluster/history/disks.ts'
 import { outlookOf } from '../../lib/cluster/history/forecast.ts'
 import { guestByRef } from '../../lib/cluster/sites/rows.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
-import { type Disk, FULL_KINDS } from '../../lib/incidents/problems/full-disks.ts'
+import { FULL_KINDS, type FullDisk } from '../../lib/incidents/problems/full-disks.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { type RangeName, ranges } from '../../views/cluster/time-range.ts'
-import type { Readings } from '../../views/incidents/curves.ts'
+import type { IncidentCurves } from '../../views/incidents/curves.ts'
 import { pastOf } from '../cluster/graph-data.ts'
 import type { RouteServices } from '../context.ts'
 
@@ -21,7 +21,7 @@ const RANGES: Partial<Record<string, RangeName[]>> = {
   storage: ['month'],
 }
 
-const diskOf = ({ incidents }: RouteServices, incident: Incident): Disk | undefined =>
+const diskOf = ({ incidents }: RouteServices, incident: Incident): FullDisk | undefined =>
   FULL_KINDS.includes(incident.kind) ? incidents.diskOf(incident) : undefined
 
 /** Reads the past of a full root disk from Proxmox, where Jarvis has gaps. Waits at most 2 s. */
@@ -31,7 +31,11 @@ export const loadDiskHistory = async (app: RouteServices, incident: Incident): P
     await app.cluster.history.load(subject, app.clock.now() - ranges.month.ms)
 }
 
-const diskReadings = (app: RouteServices, incident: Incident, disk: Disk): Readings | undefined => {
+const diskReadings = (
+  app: RouteServices,
+  incident: Incident,
+  disk: FullDisk,
+): IncidentCurves | undefined => {
   const { subject, use, title, isShare } = disk
   const now = app.clock.now()
   const isOpen = incident.endedAt === undefined
@@ -50,7 +54,7 @@ const diskReadings = (app: RouteServices, incident: Incident, disk: Disk): Readi
 }
 
 /** What Jarvis keeps of the object from before the incident until now; undefined if that is over a month. */
-export const readingsFor = (app: RouteServices, incident: Incident): Readings | undefined => {
+export const readingsFor = (app: RouteServices, incident: Incident): IncidentCurves | undefined => {
   const { kind, object, seenSince } = incident
   const disk = diskOf(app, incident)
   if (disk) return diskReadings(app, incident, disk)

@@ -14,7 +14,7 @@ import type { Incident } from '../../lib/incidents/store.ts'
 const SHORTLY_MS = minutes(30)
 
 /** `guest` is undefined for an incident of a node, and `problem` once it has ended. `began` in ms. */
-export type Failure = {
+export type IncidentFailure = {
   incident: Incident
   problem: Finding | undefined
   guest: GuestState | undefined
@@ -34,7 +34,10 @@ const narrow = (change: Change, suspects: readonly Suspect[]): Change => {
 }
 
 /** A suspect may be weeks old, or lie in another guest. The likeliest comes first. */
-export const selectSuspects = (known: Changes, { incident, problem }: Failure): Change[] => {
+export const selectSuspects = (
+  known: Changes,
+  { incident, problem }: IncidentFailure,
+): Change[] => {
   const suspects = problem?.outage?.suspects ?? listSuspects(incident)
   const changes = suspects.flatMap(({ machine }) => known.of(machine))
   return [...new Set(suspects.flatMap((one) => one.changes))]
@@ -46,7 +49,7 @@ export const selectSuspects = (known: Changes, { incident, problem }: Failure): 
 export const isNearby = (
   change: Change,
   known: Changes,
-  { incident, guest, began }: Failure,
+  { incident, guest, began }: IncidentFailure,
 ): boolean => {
   if (guest && change.object !== incident.object) return false
   const isJudged =

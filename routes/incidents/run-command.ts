@@ -3,7 +3,7 @@
 import * as z from 'zod'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Result } from '../../lib/tools/types.ts'
+import type { ExecutorResult } from '../../lib/tools/types.ts'
 import { type CommandOutput, outputPage } from '../../views/incidents/manual-fix.ts'
 import { actionOutcomes, answerAction, patienceFor } from '../cluster/actions.ts'
 import { actionDone } from '../cluster/schemas.ts'
@@ -15,7 +15,7 @@ import { manualFix } from './fixes.ts'
 import { find } from './incidents.ts'
 
 /** The first line of a shell tool's text says how the command ended; the rest is worded for models. */
-const outputOf = ({ text, data = {} }: Result): CommandOutput => {
+const outputOf = ({ text, data = {} }: ExecutorResult): CommandOutput => {
   if (Array.isArray(data.lines)) return { text: data.lines.join('\n') }
   if (typeof data.stdout !== 'string') return { text }
   return { text: `${data.stdout}${data.stderr}`, end: text.split('\n')[0] }

@@ -7,14 +7,14 @@ import type { Approval } from '../../lib/safety/approvals.ts'
 import { riskOf } from '../../lib/safety/risk.ts'
 import type { Plan } from '../../lib/tools/define-tool.ts'
 import { compareItems } from '../../views/incidents/changes.ts'
-import { type Difference, digestDifference } from '../../views/incidents/difference.ts'
+import { type DiffView, digestDifference } from '../../views/incidents/difference.ts'
 import type { AppContext } from '../context.ts'
 
 /** These rules of the policy ask before every revert. Any other has a reason that the owner should read. */
 export const USUAL_RULES = ['tier', 'target', 'protection']
 
 /** Returns all that the plan changes, from the state that worked to the present one, or undefined if it does more. */
-const readPlanned = ({ sites }: AppContext, approval: Approval): Difference | undefined => {
+const readPlanned = ({ sites }: AppContext, approval: Approval): DiffView | undefined => {
   const { calls = [], differences = [], isHarmless } = approval.plan as Partial<Plan>
   const { site, key } = splitKey(approval.target)
   const changes = sites.find(site)?.changes

@@ -8,7 +8,7 @@ import { paths } from '../../lib/base/urls.ts'
 import { storagesBehind } from '../../lib/incidents/problems/shared-causes.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { sizeOf } from '../../lib/jobs/space/parts.ts'
-import type { Place, SpaceLook } from '../../lib/jobs/space/types.ts'
+import type { DiskArgs, SpaceLook } from '../../lib/jobs/space/types.ts'
 import { type Growing, spacePage, unreadSpacePage } from '../../views/incidents/space.ts'
 import { actionOutcomes, answerAction, asFailure, patienceFor } from '../cluster/actions.ts'
 import { actionDone } from '../cluster/schemas.ts'
@@ -17,7 +17,7 @@ import { maybeWhole, text } from '../http/fields.ts'
 import { idFrom } from '../http/request.ts'
 import { pageTypes, route } from '../http/route.ts'
 
-const placeIn = (app: BeforeChat, incident: Incident): Place | undefined => {
+const placeIn = (app: BeforeChat, incident: Incident): DiskArgs | undefined => {
   const { id, kind, object } = incident
   const { site, key } = splitKey(object)
   const { ref } = parseKey(key)
@@ -43,7 +43,7 @@ const placeIn = (app: BeforeChat, incident: Incident): Place | undefined => {
   return storage && node ? { node, storage: storage.storage } : undefined
 }
 
-type PlaceArgs = Place & { cluster?: SiteId }
+type PlaceArgs = DiskArgs & { cluster?: SiteId }
 
 /** The arguments of the tools. Undefined unless the incident is about a disk that is full now. */
 export const placeOf = (app: BeforeChat, incident: Incident): PlaceArgs | undefined => {

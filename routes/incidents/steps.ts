@@ -12,16 +12,16 @@ import { closerLookAt } from './closer-look.ts'
 import { placeOf } from './space.ts'
 
 /** `name` is the argument of `incident_repair`. A step starts a `plan` or makes a `call`, or has begun and waits for its `approval`. */
-export type Step = { name: string; text: string } & (
+export type IncidentStep = { name: string; text: string } & (
   | { plan: RunbookPlan }
   | { call: ToolCall }
   | { approval: number }
 )
 
 /** `others`: the buttons that lead to a page, or that only a person may press. */
-export type Offer = { steps: Step[]; others: FindingButton[] }
+export type IncidentOffer = { steps: IncidentStep[]; others: FindingButton[] }
 
-const listReverts = (app: BeforeChat, incident: Incident): Step[] =>
+const listReverts = (app: BeforeChat, incident: Incident): IncidentStep[] =>
   (changesBefore(app, incident, true)?.changes ?? [])
     .filter(({ canRevert, isSuspect }) => canRevert && isSuspect)
     .filter((change) => change.kind === 'configuration')
@@ -31,13 +31,13 @@ const listReverts = (app: BeforeChat, incident: Incident): Step[] =>
       plan: planRevert(incident, id),
     }))
 
-const calls = (step: Step, name: string): boolean =>
+const calls = (step: IncidentStep, name: string): boolean =>
   'plan' in step && step.plan.steps.some(({ tool }) => tool === name)
 
 /** The steps are in the order of the page, the advised one first. */
-export const listOffer = (app: BeforeChat, incident: Incident): Offer => {
+export const listOffer = (app: BeforeChat, incident: Incident): IncidentOffer => {
   const { incidents, runbooks } = app
-  const offer: Offer = { steps: [], others: [] }
+  const offer: IncidentOffer = { steps: [], others: [] }
   const problem = incidents.problemsOf(incident.object).find((one) => one.incident === incident.id)
   const job = runbooks.jobOf(incident.id)
   if (job?.state === 'running') {

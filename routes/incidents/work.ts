@@ -7,7 +7,7 @@ import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { MOST_HOURS } from '../../lib/incidents/diagnosis/presence/announcements.ts'
-import type { Result } from '../../lib/tools/types.ts'
+import type { ExecutorResult } from '../../lib/tools/types.ts'
 import { iso } from '../../views/components/panel-frame.ts'
 import { workJson } from '../../views/incidents/work.ts'
 import { guestArgs } from '../cluster/actions.ts'
@@ -42,7 +42,7 @@ const announce = (c: Ctx, app: AppContext, vmid: string, ms: number): void => {
   app.live.tell('incidents')
 }
 
-const takeSnapshot = async (c: Ctx, app: AppContext, vmid: string): Promise<Result> => {
+const takeSnapshot = async (c: Ctx, app: AppContext, vmid: string): Promise<ExecutorResult> => {
   const name = `before-work-${iso(app.clock.now()).slice(0, 19).replace(/[-:]/g, '')}Z`
   const args = { ...guestArgs(vmid), name }
   const result = await app.tools.call({ tool: 'guest_snapshot', args, caller: callerIn(c) })

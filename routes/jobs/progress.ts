@@ -7,7 +7,7 @@ import { buttonOf } from '../../lib/jobs/next-step.ts'
 import { readNewError } from '../../lib/jobs/trials/new-error.ts'
 import type { Action } from '../../lib/tools/action-store.ts'
 import { actionWords } from '../../views/components/action-labels.ts'
-import { type Progress, progressCard } from '../../views/jobs/progress.ts'
+import { type JobProgressView, progressCard } from '../../views/jobs/progress.ts'
 import type { AppContext } from '../context.ts'
 import { callerIn, isPerson } from '../http/request.ts'
 import { type Ctx, sendHtml } from '../http/respond.ts'
@@ -19,7 +19,7 @@ const IN_PLACE = 'X-In-Place'
 /** The dialog sends this header, and a browser repeats it after each redirect. */
 export const isInPlace = (c: Ctx): boolean => c.req.header(IN_PLACE) !== undefined && isPerson(c)
 
-const sendProgress = (c: Ctx, progress: Progress) => {
+const sendProgress = (c: Ctx, progress: JobProgressView) => {
   c.header('Vary', IN_PLACE, { append: true })
   return sendHtml(c, progressCard(progress))
 }
@@ -28,7 +28,7 @@ export const sendJobProgress = (c: Ctx, app: AppContext, job: Job) => {
   const course = readCourse(app, job, callerIn(c))
   const standing = readStanding(app, job.target, job)
   const repair = job.kind === RUNBOOK_JOB ? inputOf(job) : undefined
-  const progress: Progress = {
+  const progress: JobProgressView = {
     ...judgeJob(job, course, standing),
     title: repair?.action ?? repair?.title ?? job.title,
     href: paths.job(job.id),
@@ -54,7 +54,7 @@ export const sendJobProgress = (c: Ctx, app: AppContext, job: Job) => {
   return sendProgress(c, progress)
 }
 
-const SIGNS: Record<Action['state'], Progress['sign']> = {
+const SIGNS: Record<Action['state'], JobProgressView['sign']> = {
   running: 'working',
   done: 'proven',
   warnings: 'attention',

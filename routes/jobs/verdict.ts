@@ -6,14 +6,19 @@ import { describeRecovery } from '../../lib/base/sentences/incidents.ts'
 import { hasBadResult, jobSentence } from '../../lib/base/sentences/jobs.ts'
 import { inputOf } from '../../lib/incidents/repairs/plan.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
-import { type JobCourse, nameStep, type Standing, type Verdict } from '../../views/jobs/progress.ts'
+import {
+  type JobCourse,
+  type JobVerdict,
+  nameStep,
+  type Standing,
+} from '../../views/jobs/progress.ts'
 
 const tellRecovery = (incident: Incident): string =>
   incident.end && !incident.end.isOneOff
     ? `${describeRecovery(incident, incident.end).headline}.`
     : 'Jarvis has checked, and the problem is over.'
 
-const describeRunning = (steps: readonly StepRow[]): Verdict => {
+const describeRunning = (steps: readonly StepRow[]): JobVerdict => {
   const at = steps.findIndex(({ state }) => state === 'running')
   const step = steps[at]
   if (!step) return { sign: 'working', text: 'Jarvis is working on it.' }
@@ -21,7 +26,7 @@ const describeRunning = (steps: readonly StepRow[]): Verdict => {
 }
 
 /** A repair whose steps have all run is a success only if Jarvis has seen its problem end. */
-const judgeRepair = (job: Job, standing: Standing | undefined): Verdict => {
+const judgeRepair = (job: Job, standing: Standing | undefined): JobVerdict => {
   const text = job.text ?? ''
   if (job.state === 'cancelled') return { sign: 'off', text }
   if (job.state === 'failed') return { sign: 'failed', text }
@@ -34,7 +39,7 @@ const judgeRepair = (job: Job, standing: Standing | undefined): Verdict => {
   }
 }
 
-const judgeEnd = (job: Job, standing: Standing | undefined): Verdict => {
+const judgeEnd = (job: Job, standing: Standing | undefined): JobVerdict => {
   if (job.kind === RUNBOOK_JOB) return judgeRepair(job, standing)
   if (job.state === 'done')
     return { sign: hasBadResult(job) ? 'attention' : 'proven', text: jobSentence(job) }
@@ -45,7 +50,11 @@ const judgeEnd = (job: Job, standing: Standing | undefined): Verdict => {
 export const findDeciding = (job: Job, { inner }: JobCourse): Job =>
   job.state === 'cancelled' && inner && inner.state !== 'done' ? inner : job
 
-export const judgeJob = (job: Job, course: JobCourse, standing: Standing | undefined): Verdict => {
+export const judgeJob = (
+  job: Job,
+  course: JobCourse,
+  standing: Standing | undefined,
+): JobVerdict => {
   const deciding = findDeciding(job, course)
   return deciding.state === 'running' ? describeRunning(course.steps) : judgeEnd(deciding, standing)
 }

@@ -7,7 +7,7 @@ import type { EventKind, Events } from '../../lib/base/events/types.ts'
 import { hideCommand } from '../../lib/base/hidden-commands.ts'
 import { wordsOf } from '../../views/panels/event-sentences.ts'
 
-export type Announcement = { loud: boolean; text: string }
+export type LiveAnnouncement = { loud: boolean; text: string }
 
 const loud: ReadonlySet<EventKind> = new Set<EventKind>([
   'node.lost',
@@ -38,7 +38,7 @@ const quiet: ReadonlySet<EventKind> = new Set<EventKind>([
   'disk.back',
 ])
 
-export const announcement = ({ kind, payload }: News<Events>): Announcement | undefined => {
+export const announcement = ({ kind, payload }: News<Events>): LiveAnnouncement | undefined => {
   if ('isQuestion' in payload && payload.isQuestion) return undefined
   const isLoud = loud.has(kind)
   if (!isLoud && !quiet.has(kind)) return undefined

@@ -3,13 +3,13 @@
  * scripts. For everybody but its owner, a conversation does not exist.
  */
 
-import type { Owner } from '../../lib/assistant/chat/chat.ts'
+import type { ConversationOwner } from '../../lib/assistant/chat/chat.ts'
 import { ownerOf } from '../../lib/assistant/chat/questions.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import type { Hub } from '../../lib/base/live/hub.ts'
 import { liveList } from '../../lib/base/live/list.ts'
 import { liveLog } from '../../lib/base/live/log.ts'
-import { createTopics, type Topic } from '../../lib/base/live/topics.ts'
+import { createTopics, type LiveTopic } from '../../lib/base/live/topics.ts'
 import { type Caller, covers } from '../../lib/safety/accounts/auth.ts'
 import {
   conversationLog,
@@ -46,7 +46,7 @@ const MOST_FOLLOWED = 30
 const MOST_ON_HUD = 6
 
 /** `conversation` undefined = the newest of its owner. */
-type Request = { owner: Owner; conversation: number | undefined }
+type Request = { owner: ConversationOwner; conversation: number | undefined }
 /**
  * Tells a topic about a change; turn 0 = the conversation itself. Returns whether it is affected.
  */
@@ -56,7 +56,7 @@ export const createConversationPanels = (app: LiveContext, hub: Hub): Conversati
   const { clock, log, bus } = app
   const topics = createTopics({ hub, clock, log, ended: 'end' })
   const listeners = new Map<string, Listener>()
-  const open = (name: string, make: () => { topic: Topic; onChange: Listener }) =>
+  const open = (name: string, make: () => { topic: LiveTopic; onChange: Listener }) =>
     void topics.open(name, () => {
       const { topic, onChange } = make()
       listeners.set(name, onChange)
@@ -102,7 +102,7 @@ const hasRunningJob = ({ parts }: TurnView): boolean =>
 const conversationTopic = (
   app: LiveContext,
   request: Request,
-): { topic: Topic; onChange: Listener } => {
+): { topic: LiveTopic; onChange: Listener } => {
   const list = liveList({
     target: LOG,
     key: (turn: TurnView) => turnId(turn.id),
@@ -177,7 +177,7 @@ const withTurns = (
  * One answer: text grows word by word; JSON and HTML repeat the whole turn. The stream ends with
  * the turn, or when it needs an approval.
  */
-const answerTopic = (app: LiveContext, id: number): { topic: Topic; onChange: Listener } => {
+const answerTopic = (app: LiveContext, id: number): { topic: LiveTopic; onChange: Listener } => {
   const words = createWords()
   const target = turnId(id)
   const text = liveLog({ target, read: words.read })

@@ -4,7 +4,7 @@ import { AppError } from '../../lib/base/errors.ts'
 import type { Hub } from '../../lib/base/live/hub.ts'
 import { liveBlock } from '../../lib/base/live/list.ts'
 import { liveLog } from '../../lib/base/live/log.ts'
-import { createTopics, type Topic } from '../../lib/base/live/topics.ts'
+import { createTopics, type LiveTopic } from '../../lib/base/live/topics.ts'
 import { LOG_HIDDEN, mayReadLogs } from '../../lib/base/mask/log-access.ts'
 import type { Caller } from '../../lib/safety/accounts/auth.ts'
 import { shownLines } from '../../views/components/safe-text.ts'
@@ -62,7 +62,7 @@ export const createJobPanels = (app: LiveContext, hub: Hub): JobPanels => {
 }
 
 /** The page stays open after the end, because a person may try a step again. */
-const stepsTopic = (app: LiveContext, id: number): Topic => {
+const stepsTopic = (app: LiveContext, id: number): LiveTopic => {
   const block = liveBlock<JobView>({
     target: stepsId(id),
     shown: ({ job, canSkip, followUp }) => [job.state, job.steps, job.text, canSkip, followUp],
@@ -79,7 +79,7 @@ const stepsTopic = (app: LiveContext, id: number): Topic => {
   }
 }
 
-const logTopic = (app: LiveContext, id: number): Topic => {
+const logTopic = (app: LiveContext, id: number): LiveTopic => {
   const log = liveLog({
     target: logOf(id),
     read: (from, to) => shownLines(app.jobs.log(id, from, to).text),

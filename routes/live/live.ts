@@ -6,11 +6,11 @@
 
 import type { MiddlewareHandler } from 'hono'
 import { AppError } from '../../lib/base/errors.ts'
-import type { Counts } from '../../lib/base/live/hub.ts'
+import type { HubCounts } from '../../lib/base/live/hub.ts'
 import { panels } from '../../lib/base/urls.ts'
 import { shown } from '../../views/components/safe-text.ts'
 import type { PageEvent } from '../../views/live/updating.ts'
-import type { Env } from '../context.ts'
+import type { HttpEnv } from '../context.ts'
 import { chosenSite } from '../http/one-site.ts'
 import { isSafe } from '../http/origin.ts'
 import { callerIn } from '../http/request.ts'
@@ -36,7 +36,7 @@ export type Live = {
    * Runs after requests that may end a session or revoke a key, and closes the streams of such
    * callers.
    */
-  recheck: MiddlewareHandler<Env>
+  recheck: MiddlewareHandler<HttpEnv>
   /** Runs `check` after the same requests, for connections that are no streams. Returns how to end that. */
   onRecheck(check: () => void): () => void
   /** Sends pending changes now, so that the row of an action is updated before its response. */
@@ -49,7 +49,7 @@ export type Live = {
   /** Tells pages of a change that has no event on the bus. */
   tell(event: PageEvent): void
   share: Share
-  counts(): Counts
+  counts(): HubCounts
   /** Ends every stream; resolves when all are closed, after 1 s at most. */
   close(): Promise<void>
 }

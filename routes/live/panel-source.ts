@@ -1,6 +1,6 @@
 /** The panels of the cluster as live lists. Only rows whose data changed are rendered. */
 
-import type { Change } from '../../lib/base/live/hub.ts'
+import type { PanelChange } from '../../lib/base/live/hub.ts'
 import { liveBlock, liveList } from '../../lib/base/live/list.ts'
 import type { LivePanel } from '../../lib/base/live/render.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
@@ -11,7 +11,7 @@ import type { Model, Panel, PanelData, PanelRow } from '../../views/panels/types
 export type LiveSource = {
   panel: LivePanel
   /** Takes the new data and returns what changed. */
-  look(snapshot: ClusterSnapshot, extra: PanelData): Change | undefined
+  look(snapshot: ClusterSnapshot, extra: PanelData): PanelChange | undefined
   /** The element that shows an age, and when its data was read. */
   readAt?(): { id: string; at: number }
 }

@@ -7,7 +7,7 @@ import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response'
 import { seconds } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import type { Hub, Want } from '../../lib/base/live/hub.ts'
-import { type Form, forms, isForm } from '../../lib/base/live/messages.ts'
+import { forms, isForm, type StreamFormat } from '../../lib/base/live/messages.ts'
 import { streamResponse, streamTo, wantOf } from '../../lib/base/live/stream.ts'
 import type { Caller } from '../../lib/safety/accounts/auth.ts'
 import { type TimeLeft, timeLeftOf } from '../../lib/safety/accounts/expiry.ts'
@@ -17,15 +17,15 @@ import { type Ctx, formOf } from '../http/respond.ts'
 
 export type Streams = {
   /** Opens a stream of these panels, comma-separated. */
-  open(c: Ctx, panels: string, how?: StreamOptions): Response
+  open(c: Ctx, panels: string, how?: LiveStreamOptions): Response
   /** Ends the streams of callers who have lost their rights. */
   check(): void
   close(): void
 }
 
-export type StreamOptions = {
+export type LiveStreamOptions = {
   /** The default format for readers of server-sent events; `html` without it. */
-  as?: Form
+  as?: StreamFormat
   /** Called when the stream has ended. */
   onEnd?: () => void
 }
@@ -64,7 +64,7 @@ export const createStreams = (
   }
   const stopListening = bus.on('token.revoked', check)
 
-  const wantIn = (c: Ctx, panels: string, form: Form | undefined): Want => {
+  const wantIn = (c: Ctx, panels: string, form: StreamFormat | undefined): Want => {
     const caller = c.get('caller')
     const owner = caller && ownerOf(caller)
     if (owner && caller) {
@@ -106,7 +106,7 @@ const heard = (hub: Joinable, onEnd: () => void): Joinable => ({
 })
 
 /** By `as`, else by Accept and User-Agent, as for the panels. */
-const formIn = (c: Ctx, streamed: Form = 'html'): Form => {
+const formIn = (c: Ctx, streamed: StreamFormat = 'html'): StreamFormat => {
   const as = c.req.query('as')
   if (as !== undefined && isForm(as)) return as
   if (as !== undefined)

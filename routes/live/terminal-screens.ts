@@ -7,7 +7,7 @@ import { toAppError } from '../../lib/base/errors.ts'
 import { timeOfDay } from '../../lib/base/format.ts'
 import { createHub } from '../../lib/base/live/hub.ts'
 import { liveBlock } from '../../lib/base/live/list.ts'
-import { createTopics, type Topic } from '../../lib/base/live/topics.ts'
+import { createTopics, type LiveTopic } from '../../lib/base/live/topics.ts'
 import { plainScreen } from '../../views/terminals/terminal.ts'
 import {
   type ScreenView,
@@ -74,7 +74,7 @@ export const createScreens = (app: LiveContext): Screens => {
 }
 
 /** Sent as a whole, because one new line moves all the others. */
-const screenTopic = (app: LiveContext, id: string): Topic => {
+const screenTopic = (app: LiveContext, id: string): LiveTopic => {
   const { clock } = app
   const screen = liveBlock<ScreenView>({
     target: 'wall',

@@ -6,15 +6,15 @@
 import type { Context, Hono } from 'hono'
 import * as z from 'zod'
 import type { Chat, LiveTurn } from '../../lib/assistant/chat/chat.ts'
-import type { Evidence } from '../../lib/assistant/chat/evidence.ts'
+import type { TurnEvidence } from '../../lib/assistant/chat/evidence.ts'
 import { withPipedInput } from '../../lib/assistant/chat/piped-input.ts'
-import type { Step, Turn, TurnState } from '../../lib/assistant/chat/store.ts'
+import type { ChatStep, Turn, TurnState } from '../../lib/assistant/chat/store.ts'
 import { textWithOffers } from '../../lib/assistant/chat/text.ts'
 import { isWithin, minutes } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { withoutInvisible } from '../../lib/base/invisible.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { AppContext, Env } from '../context.ts'
+import type { AppContext, HttpEnv } from '../context.ts'
 import { commandLine } from '../http/caller.ts'
 import { sendJson } from '../http/respond.ts'
 
@@ -34,7 +34,7 @@ export type ConversationLine =
       type: 'call'
       id: number
       tool: string
-      state: Step['state']
+      state: ChatStep['state']
       text: string
       tookS: number | null
       /** The approval that the call waits for. */
@@ -42,12 +42,12 @@ export type ConversationLine =
       action: number | null
     }
   /** Paused until an approval is decided or a long action has ended. */
-  | { type: 'rests'; evidence: Evidence | null }
+  | { type: 'rests'; evidence: TurnEvidence | null }
   | {
       type: 'end'
       state: TurnState
       why: string | null
-      evidence: Evidence | null
+      evidence: TurnEvidence | null
       model: string | null
       usd: number | null
       tokens: { in: number; out: number }
@@ -67,7 +67,7 @@ const question = z.strictObject({
   foreign: z.boolean().optional(),
 })
 
-export const addLocalChat = (router: Hono<Env>, app: LocalChatContext) => {
+export const addLocalChat = (router: Hono<HttpEnv>, app: LocalChatContext) => {
   const { clock, chat } = app
   const urlOf = (id: number) =>
     (app.config.server?.url ?? app.address()).replace(/\/+$/, '') + paths.approval(id)
@@ -76,7 +76,7 @@ export const addLocalChat = (router: Hono<Env>, app: LocalChatContext) => {
     return last && isWithin(last.changedAt, STILL_WARM_MS, clock.now()) ? last.id : undefined
   }
   /** A turn of the command line. Turns of other owners are reported as missing. */
-  const turnIn = (c: Context<Env>): LiveTurn => {
+  const turnIn = (c: Context<HttpEnv>): LiveTurn => {
     const turn = chat.turn(Number(c.req.param('turn')))
     if (turn) chat.read(turn.conversation, commandLine)
     if (turn) return turn
@@ -184,7 +184,7 @@ const linesOf = (
 
 /** Reports each step once per state; returns true when the turn has ended. */
 const createTeller = (send: (line: ConversationLine) => void, urlOf: (id: number) => string) => {
-  const told = new Map<number, Step['state']>()
+  const told = new Map<number, ChatStep['state']>()
   let rested = false
   return {
     tell(turn: LiveTurn): boolean {
@@ -206,7 +206,7 @@ const createTeller = (send: (line: ConversationLine) => void, urlOf: (id: number
   }
 }
 
-const callLine = (step: Step, urlOf: (id: number) => string): ConversationLine => {
+const callLine = (step: ChatStep, urlOf: (id: number) => string): ConversationLine => {
   const { id, tool = '', state, text, took = null, approval, action = null } = step
   const waits = state === 'waiting' && approval !== undefined
   return {

@@ -18,7 +18,7 @@ import { toolNamed } from '../../lib/tools/registry.ts'
 import { brief } from '../../views/cluster/brief.ts'
 import { readSchedule } from '../api/schedule.ts'
 import { asFailure, planJson, resultJson, statusFor } from '../cluster/actions.ts'
-import type { App, AppContext, Env } from '../context.ts'
+import type { App, AppContext, HttpEnv } from '../context.ts'
 import { statusOf } from '../http/errors.ts'
 import { type Ctx, sendJson } from '../http/respond.ts'
 import { type ReportContext, reportNow } from '../report/report.ts'
@@ -89,7 +89,7 @@ export const isLocal = (request: Request): boolean =>
   new URL(request.url).pathname.startsWith('/local/')
 
 export const createLocal = ({ admin, ...app }: LocalContext): App => {
-  const router = new Hono<Env>()
+  const router = new Hono<HttpEnv>()
   /** A person who has entered the password. */
   const personBy = async ({ name, password }: z.infer<typeof proof>): Promise<Caller> => {
     const account = await app.auth.logins.prove({ name, password, from: 'local' })

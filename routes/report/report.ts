@@ -5,7 +5,7 @@ import type { EventKind } from '../../lib/base/events/types.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { selectDown } from '../../views/checks/down.ts'
 import { wordsOf } from '../../views/panels/event-sentences.ts'
-import { type Report, reportOf, reportText } from '../../views/report/daily.ts'
+import { type DailyReport, reportOf, reportText } from '../../views/report/daily.ts'
 import { reportMail } from '../../views/report/mail.ts'
 import { mailPlace } from '../alerts/mail.ts'
 import type { AppContext } from '../context.ts'
@@ -35,7 +35,7 @@ const CHANGES: EventKind[] = [
   'node.vanished',
 ]
 
-export const reportNow = (app: ReportContext): Report => {
+export const reportNow = (app: ReportContext): DailyReport => {
   const { cluster, incidents, safety, events, llm, clock } = app
   const since = clock.now() - days(1)
   return reportOf({

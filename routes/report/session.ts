@@ -1,6 +1,6 @@
 /** Mails a summary of a conversation that changed something: by itself, by a button, or asked in words. */
 
-import type { Session, Sessions } from '../../lib/assistant/chat/sessions.ts'
+import type { ChatSession, ChatSessions } from '../../lib/assistant/chat/sessions.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { sessionSummary } from '../../views/report/session.ts'
@@ -14,12 +14,12 @@ import { type ReportContext, reportNow } from './report.ts'
 import * as schemas from './schemas.ts'
 
 export type SessionContext = ReportContext &
-  Pick<AppContext, 'alerts' | 'tools'> & { sessions: Sessions }
+  Pick<AppContext, 'alerts' | 'tools'> & { sessions: ChatSessions }
 
 const MOST_INCIDENTS = 50
 
 /** Queues the summary for every channel that wants summaries. */
-export const sendSummary = (app: SessionContext, session: Session, base: string) => {
+export const sendSummary = (app: SessionContext, session: ChatSession, base: string) => {
   const { sessions, alerts } = app
   const summary = summaryOf(app, session, base)
   const url = `${base}${paths.conversation(session.conversation)}`
@@ -32,7 +32,7 @@ export const sendSummaries = (app: SessionContext, base: string) => {
   for (const session of app.sessions.due()) sendSummary(app, session, base)
 }
 
-const summaryOf = (app: SessionContext, session: Session, base: string) => {
+const summaryOf = (app: SessionContext, session: ChatSession, base: string) => {
   const { incidents, safety, tools, config } = app
   const overlaps = ({ openedAt }: { openedAt: number }) => openedAt <= session.endedAt
   return sessionSummary({

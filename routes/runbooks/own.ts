@@ -7,7 +7,7 @@ import { errorText, toAppError } from '../../lib/base/errors.ts'
 import type { ToolStep } from '../../lib/incidents/repairs/plan.ts'
 import type { Caller } from '../../lib/safety/accounts/auth.ts'
 import { findChoice } from '../../lib/safety/repair-choices.ts'
-import type { DryRun, StepTry } from '../../views/runbooks/own-runbook.ts'
+import type { RunbookDryRun, StepTry } from '../../views/runbooks/own-runbook.ts'
 import type { AppContext } from '../context.ts'
 
 /** An object that does not exist is shown as a mistake, because the runbook never runs. */
@@ -43,7 +43,7 @@ export const tryOwnRunbook = async (
   app: AppContext,
   name: string | undefined,
   caller: Caller,
-): Promise<DryRun | undefined> => {
+): Promise<RunbookDryRun | undefined> => {
   const own = ownOf(app).find((one) => one.name === name)
   if (!own) return undefined
   const steps = own.runbook?.fixedSteps ?? []

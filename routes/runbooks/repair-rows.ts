@@ -5,10 +5,10 @@ import type { RepairChoice } from '../../lib/base/requester.ts'
 import { rulesOf } from '../../lib/base/tools/declared.ts'
 import type { ToolRules } from '../../lib/base/tools/types.ts'
 import type { Protection } from '../../lib/safety/dependencies.ts'
-import type { Level } from '../../lib/safety/levels.ts'
+import type { AutomationLevel } from '../../lib/safety/levels.ts'
 import { findChoice } from '../../lib/safety/repair-choices.ts'
 import { createWhatIf } from '../../lib/safety/what-if.ts'
-import type { Bar, RepairRow } from '../../views/runbooks/repairs.ts'
+import type { RepairObstacle, RepairRow } from '../../views/runbooks/repairs.ts'
 import type { AppContext } from '../context.ts'
 import { ownOf } from './own.ts'
 
@@ -20,7 +20,7 @@ const findBar = (
   atBest: Verdict,
   isOffInFile: boolean,
   fixesWhenAway: boolean,
-): Bar | undefined => {
+): RepairObstacle | undefined => {
   const rules = rulesOf(runbook.tools[0]!)
   if (atBest === 'refuse') return 'forbidden'
   if (runbook.isProved && fixesWhenAway && !isOffInFile) return 'unanswered'
@@ -50,8 +50,11 @@ export const listRepairs = (app: AppContext): RepairRow[] => {
     // Without arguments, a tool whose tier depends on them would get its highest one.
     const { lowest } = declared.tier
     const rules = { ...declared, tier: { lowest, highest: lowest, reason: title } } as ToolRules
-    const judge = (level: Level, hour: number, choice: RepairChoice | undefined): Verdict =>
-      whatIf(level, { tool, rules, isRunbook: true, hour, choice })
+    const judge = (
+      level: AutomationLevel,
+      hour: number,
+      choice: RepairChoice | undefined,
+    ): Verdict => whatIf(level, { tool, rules, isRunbook: true, hour, choice })
     const chosen = findChoice(choices, name)
     const bar = findBar(
       runbook,

@@ -3,7 +3,7 @@ import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import type { Caller } from '../../lib/safety/accounts/auth.ts'
 import type { Approval } from '../../lib/safety/approvals.ts'
-import type { Evidence } from '../../views/safety/approval-evidence.ts'
+import type { ApprovalEvidence } from '../../views/safety/approval-evidence.ts'
 import { pastOf } from '../cluster/graph-data.ts'
 import type { AppContext } from '../context.ts'
 
@@ -21,7 +21,7 @@ export const evidenceOf = (
   app: AppContext,
   subject: string,
   viewer: Caller,
-): Evidence | undefined => {
+): ApprovalEvidence | undefined => {
   const { guests, nodes, parts } = app.cluster.snapshot()
   const guest = guests.find((one) => keyOf('guest', guestRef(one)) === subject)
   const node = nodes.find(({ name }) => keyOf('node', name) === subject)

@@ -6,7 +6,7 @@ import type { Approval } from '../../lib/safety/approvals.ts'
 import type { Action } from '../../lib/tools/action-store.ts'
 import { stillThere } from '../../views/components/approval-card.ts'
 import { shown } from '../../views/components/safe-text.ts'
-import type { Outcome } from '../../views/safety/approval.ts'
+import type { ApprovalOutcome } from '../../views/safety/approval.ts'
 import type { AppContext } from '../context.ts'
 import { formIn } from '../http/page-formats.ts'
 import { callerIn } from '../http/request.ts'
@@ -33,7 +33,7 @@ export const jobOf = ({ tools }: AppContext, { action, plan }: Approval): number
   return Number(tools.action(action)?.job ?? plan.job) || undefined
 }
 
-export const outcomeOf = (c: Ctx, app: AppContext, a: Approval): Outcome => {
+export const outcomeOf = (c: Ctx, app: AppContext, a: Approval): ApprovalOutcome => {
   const { clock } = app
   const current = app.safety.approvals.current(a.id) ?? a
   if (current.id !== a.id)
@@ -72,7 +72,7 @@ export const outcomeOf = (c: Ctx, app: AppContext, a: Approval): Outcome => {
   return { is: 'gone', text: `Expired after a day without a decision. ${left}`, link }
 }
 
-const linkTo = (target: string): Outcome['link'] => {
+const linkTo = (target: string): ApprovalOutcome['link'] => {
   const [, kind, id = ''] = /^(guest|node)\/(.+)$/.exec(target) ?? []
   if (kind === 'guest') return { href: paths.guest(id), text: `View ${id}` }
   if (kind === 'node') return { href: paths.node(id), text: `View ${id}` }

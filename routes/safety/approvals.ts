@@ -12,7 +12,7 @@ import { parseKey } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Approval, OpenedCard } from '../../lib/safety/approvals.ts'
 import { whyNotApprove } from '../../lib/tools/approvers.ts'
-import type { Result } from '../../lib/tools/types.ts'
+import type { ExecutorResult } from '../../lib/tools/types.ts'
 import { actionWords } from '../../views/components/action-labels.ts'
 import { stillThere } from '../../views/components/approval-card.ts'
 import { nearestPage, approvals as panel, questionList } from '../../views/panels/approvals.ts'
@@ -275,7 +275,7 @@ export const confirm = route(
     if (isOptionChanged(body)) return showOtherPlan(c, app, asked, body)
     const isPage = formOf(c) === 'html'
     const confirming = { ...approverIn(c), ...(isPage && { waitMs: PATIENCE_MS }) }
-    let result: Result
+    let result: ExecutorResult
     try {
       result = await app.tools.confirm(id, confirming, body)
     } catch (thrown) {

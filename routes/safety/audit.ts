@@ -5,7 +5,7 @@
 
 import { encode } from '../../lib/base/output/encode.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Check } from '../../lib/safety/audit/audit-log.ts'
+import type { AuditVerification } from '../../lib/safety/audit/audit-log.ts'
 import { facets } from '../../lib/safety/audit/search.ts'
 import { type AuditPage, auditPage } from '../../views/safety/audit.ts'
 import { chainWords } from '../../views/safety/audit-check.ts'
@@ -15,8 +15,8 @@ import { noFields } from '../http/fields.ts'
 import { formIn } from '../http/page-formats.ts'
 import {
   type Ctx,
-  type Form,
   type JsonOf,
+  type ResponseFormat,
   sendJson,
   sendPage,
   sendText,
@@ -80,7 +80,7 @@ export const auditOf = (app: AppContext, query: Record<string, string[]> = {}): 
   }
 }
 
-const show = (c: Ctx<JsonOf<typeof schemas.auditPage>>, app: AppContext, form: Form) => {
+const show = (c: Ctx<JsonOf<typeof schemas.auditPage>>, app: AppContext, form: ResponseFormat) => {
   const page = auditOf(app, c.req.queries())
   if (form === 'text') return sendText(c, auditText(page))
   if (form === 'json') return sendJson(c, auditJson(page))
@@ -99,7 +99,7 @@ export const auditJson = (page: AuditPage): JsonOf<typeof schemas.auditPage> =>
     forgotten: page.forgotten && { ...page.forgotten, hash: page.forgotten.throughHash },
   })
 
-const chainOf = ({ verdict, at, took, by }: Check) => ({
+const chainOf = ({ verdict, at, took, by }: AuditVerification) => ({
   ...verdict,
   brokenRowAt: verdict.at,
   newest: verdict.head,

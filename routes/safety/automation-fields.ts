@@ -4,7 +4,7 @@ import * as z from 'zod'
 import { AppError } from '../../lib/base/errors.ts'
 import { guestRef, parseRef } from '../../lib/base/sites.ts'
 import { allowances, type GuestException } from '../../lib/safety/exceptions.ts'
-import { LIMITS, type Limits } from '../../lib/safety/limits.ts'
+import { LIMITS, type SafetyLimits } from '../../lib/safety/limits.ts'
 import type { Override } from '../../lib/safety/tiers.ts'
 import { toolNamed, tools } from '../../lib/tools/registry.ts'
 import { shown } from '../../views/components/safe-text.ts'
@@ -52,7 +52,7 @@ export const hoursIn = ({ from, until }: HoursForm): Hours => {
 const wrong = (details: Record<string, string>): AppError =>
   new AppError('invalid', Object.values(details).join('; '), { details })
 
-const descriptions: Record<keyof Limits, string> = {
+const descriptions: Record<keyof SafetyLimits, string> = {
   yellowPerNode: 'Changes that can be undone, on one node',
   redPerNode: 'Changes that may lose data, on one node',
   perTarget: 'Changes to one thing',
@@ -63,13 +63,13 @@ const descriptions: Record<keyof Limits, string> = {
 
 /** Limits that are not sent stay unchanged. */
 export const limitsForm = () => {
-  const limit = (name: keyof Limits) =>
+  const limit = (name: keyof SafetyLimits) =>
     whole(0, MOST, `a whole number from 0 to ${MOST}; ${LIMITS[name]} is a good value`)
       .optional()
       .meta({ description: descriptions[name] })
   return z.strictObject(
     Object.fromEntries(limitNames.map((name) => [name, limit(name)])) as Record<
-      keyof Limits,
+      keyof SafetyLimits,
       ReturnType<typeof limit>
     >,
   )

@@ -7,7 +7,7 @@ import { repairChoices } from '../../lib/base/requester.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { guestByRef } from '../../lib/cluster/sites/rows.ts'
-import { type Level, levels } from '../../lib/safety/levels.ts'
+import { type AutomationLevel, levels } from '../../lib/safety/levels.ts'
 import { LIMITS } from '../../lib/safety/limits.ts'
 import { findChoice } from '../../lib/safety/repair-choices.ts'
 import type { SafetySettings } from '../../lib/safety/settings.ts'
@@ -30,7 +30,7 @@ import { statusOf } from '../http/errors.ts'
 import { noFields } from '../http/fields.ts'
 import { isPerson } from '../http/request.ts'
 import { type Ctx, formOf, type JsonOf, sendPage } from '../http/respond.ts'
-import { type Done, type Mistake, pageTypes, route } from '../http/route.ts'
+import { type Done, type FormMistake, pageTypes, route } from '../http/route.ts'
 import { ownOf, tryOwnRunbook } from '../runbooks/own.ts'
 import { listRepairs } from '../runbooks/repair-rows.ts'
 import {
@@ -101,7 +101,7 @@ const change = (form: MachinesForm) =>
     person,
     response: schemas.machines,
     outcomes: { 409: 'The settings have changed.' },
-    again({ c, error, typed }: Mistake, app: AppContext) {
+    again({ c, error, typed }: FormMistake, app: AppContext) {
       const fault = { form, text: errorText(error), details: error.details ?? {} }
       const page = machinesPage(modelOf(c, app, { fault, typed }))
       return sendPage(c, app, { ...page, status: statusOf[error.kind] as 409 | 422 })
@@ -160,7 +160,7 @@ export const setLevel = route(
   },
 )
 
-const tellFirst = (c: Ctx, app: AppContext, model: MachinesPage, wanted: Level) => {
+const tellFirst = (c: Ctx, app: AppContext, model: MachinesPage, wanted: AutomationLevel) => {
   if (formOf(c) === 'html') return sendPage(c, app, machinesPage({ ...model, wanted }))
   throw new AppError('conflict', allowsWords(model, wanted), {
     next: `If that is what you want, send agreed=${wanted} too.`,

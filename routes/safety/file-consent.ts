@@ -1,7 +1,7 @@
 /** An admin decides whether the paid model gets the logs and files of services unasked. */
 import * as z from 'zod'
 import { readFileConsent } from '../../lib/assistant/llm/file-consent.ts'
-import type { Provider } from '../../lib/assistant/llm/types.ts'
+import type { ModelProviderName } from '../../lib/assistant/llm/types.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { AppContext } from '../context.ts'
@@ -13,7 +13,7 @@ import { changed } from './record-change.ts'
 export const saveFileConsent = (
   c: Parameters<typeof changed>[0],
   app: AppContext,
-  provider: Provider | undefined,
+  provider: ModelProviderName | undefined,
   allowed: { logs: boolean; files: boolean },
 ): void => {
   const { settings } = app.safety

@@ -5,13 +5,13 @@ import { days } from '../../lib/base/clock.ts'
 import { parseKey } from '../../lib/base/keys.ts'
 import { splitKey } from '../../lib/base/sites.ts'
 import type { Protection } from '../../lib/safety/dependencies.ts'
-import type { Level } from '../../lib/safety/levels.ts'
+import type { AutomationLevel } from '../../lib/safety/levels.ts'
 import type { Target, Tier } from '../../lib/safety/tiers.ts'
 import { createWhatIf, type MachineRequest } from '../../lib/safety/what-if.ts'
 import type { Ability, AbilityRow, LevelWeek } from '../../views/safety/levels.ts'
 import type { AppContext } from '../context.ts'
 
-const LEVELS: readonly Level[] = [1, 2, 3, 4, 5]
+const LEVELS: readonly AutomationLevel[] = [1, 2, 3, 4, 5]
 const MOST_ROWS = 500
 
 const examples = [
@@ -28,7 +28,10 @@ export const abilitiesOf = ({ safety }: AppContext): AbilityRow[] => {
   // The examples have no target, so the graph is never asked.
   const whatIf = createWhatIf(safety, { overrides: [], protection: {} as Protection })
   const [nightHour, dayHour] = safety.settings.get().night ?? [0, 0]
-  const abilityOf = (level: Level, call: Pick<MachineRequest, 'tool' | 'args'>): Ability => {
+  const abilityOf = (
+    level: AutomationLevel,
+    call: Pick<MachineRequest, 'tool' | 'args'>,
+  ): Ability => {
     const verdict = (hour: number, isRunbook = false) => whatIf(level, { ...call, hour, isRunbook })
     if (verdict(nightHour) === 'run') return 'does it'
     if (verdict(dayHour) === 'run') return 'by day'

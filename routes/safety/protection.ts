@@ -21,7 +21,7 @@ import { text } from '../http/fields.ts'
 import { guestIn, nodeIn } from '../http/find-or-404.ts'
 import { isPerson } from '../http/request.ts'
 import { type Ctx, type JsonOf, sendPage } from '../http/respond.ts'
-import { type Done, type Mistake, pageTypes, route } from '../http/route.ts'
+import { type Done, type FormMistake, pageTypes, route } from '../http/route.ts'
 import { reason } from './automation-fields.ts'
 import { changed } from './record-change.ts'
 import * as schemas from './schemas.ts'
@@ -67,7 +67,7 @@ const change = (action: Action) =>
     person: 'Only a person changes what is protected.',
     response: schemas.protection,
     outcomes: { 404: 'There is no such object.', 409: 'It stays protected, and why.' },
-    again({ c, error, typed }: Mistake, app: AppContext) {
+    again({ c, error, typed }: FormMistake, app: AppContext) {
       const form = action === 'mark' ? 'mark' : 'unmark'
       const fault = { form, text: errorText(error), details: error.details ?? {} } as const
       const page = protectionPage(modelOf(c, app, { fault, ...(form === 'mark' && { typed }) }))

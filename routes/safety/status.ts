@@ -3,10 +3,10 @@
  */
 import { levels } from '../../lib/safety/levels.ts'
 import type { BriefSafety } from '../../views/cluster/brief.ts'
-import type { Safety } from '../../views/components/automation-badge.ts'
+import type { SafetyBadge } from '../../views/components/automation-badge.ts'
 import type { AppContext } from '../context.ts'
 
-export const safetyNow = ({ safety }: Pick<AppContext, 'safety'>): Safety => {
+export const safetyNow = ({ safety }: Pick<AppContext, 'safety'>): SafetyBadge => {
   const { level: set, readOnly } = safety.settings.get()
   const breaker = safety.limits.breaker()
   const level = safety.level()

@@ -5,13 +5,13 @@
 import type { MiddlewareHandler } from 'hono'
 import { taintOfNames } from '../../lib/safety/instruction-names.ts'
 import { taintContextOf } from '../../lib/tools/policy-input.ts'
-import type { AppContext, Env } from '../context.ts'
+import type { AppContext, HttpEnv } from '../context.ts'
 import { isSafe } from '../http/origin.ts'
 import type { Ctx } from '../http/respond.ts'
 import type { TaintSource } from '../http/route.ts'
 
 export const taintReaders =
-  (app: AppContext): MiddlewareHandler<Env> =>
+  (app: AppContext): MiddlewareHandler<HttpEnv> =>
   async (c, next) => {
     const caller = c.get('caller')
     if (caller?.kind === 'machine' && caller.scope !== 'view' && isReading(c)) {

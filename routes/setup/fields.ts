@@ -4,18 +4,18 @@ import { DEFAULT_SITE } from '../../lib/base/sites.ts'
 import { placesFrom, roles, rolesFrom, tokensFrom } from '../../lib/startup/setup/options.ts'
 import { labelFrom } from '../../lib/startup/setup/site-file.ts'
 import { loginFrom } from '../../lib/startup/setup/ssh-key.ts'
-import type { Answers } from '../../lib/startup/setup/wizard/proposal.ts'
-import type { Target } from '../../lib/startup/setup/wizard/state.ts'
-import type { Fields } from '../http/validate.ts'
+import type { WizardAnswers } from '../../lib/startup/setup/wizard/proposal.ts'
+import type { WizardSite } from '../../lib/startup/setup/wizard/state.ts'
+import type { FormFields } from '../http/validate.ts'
 
 /** Every address form names its site, so that a forgotten or expired wizard cannot change another. */
-export const targetIn = ({ site, name, renew }: Fields): Target | undefined => {
+export const targetIn = ({ site, name, renew }: FormFields): WizardSite | undefined => {
   if (site !== undefined) return { ...labelFrom(site, name), isNew: true }
   return renew && renew !== DEFAULT_SITE ? { ...labelFrom(renew), isNew: false } : undefined
 }
 
 /** `agree.pve` = the fingerprint that was shown beside the check box. */
-export const ticked = (fields: Fields) =>
+export const ticked = (fields: FormFields) =>
   new Map(
     Object.entries(fields).flatMap(([name, value]): [string, string][] =>
       name.startsWith('agree.') && value ? [[name.slice('agree.'.length), value]] : [],
@@ -24,12 +24,12 @@ export const ticked = (fields: Fields) =>
 
 export const words = (text: string | undefined) => (text ?? '').split(/[,\s]+/).filter(Boolean)
 
-export const requestIn = (fields: Fields) => ({
+export const requestIn = (fields: FormFields) => ({
   roles: rolesFrom(roles.filter((role) => fields[`role.${role}`] === 'yes')),
   places: placesFrom(fields.pool?.trim(), words(fields.storages)),
 })
 
-export const loginIn = ({ user = '', password = '', otp = '' }: Fields) => {
+export const loginIn = ({ user = '', password = '', otp = '' }: FormFields) => {
   if (password === '')
     throw new AppError('invalid', 'The password is missing.', {
       next: 'Enter it, or use API tokens, under More options.',
@@ -38,7 +38,7 @@ export const loginIn = ({ user = '', password = '', otp = '' }: Fields) => {
   return { user: name.includes('@') ? name : `${name}@pam`, password, otp: otp.trim() || undefined }
 }
 
-export const tokensIn = (fields: Fields) =>
+export const tokensIn = (fields: FormFields) =>
   tokensFrom(
     roles.map((role) => ({
       role,
@@ -55,7 +55,7 @@ const parseNodeAddress = (word: string): [string, string] => {
   })
 }
 
-const addressIn = ({ address = '', way, password }: Fields): string => {
+const addressIn = ({ address = '', way, password }: FormFields): string => {
   if (address.trim() !== '') return address.trim()
   const lacksBoth = way !== 'hand' && !password
   throw new AppError(
@@ -65,7 +65,7 @@ const addressIn = ({ address = '', way, password }: Fields): string => {
   )
 }
 
-export const answersIn = (fields: Fields): Answers => {
+export const answersIn = (fields: FormFields): WizardAnswers => {
   const { password: _, ...form } = fields
   return {
     ...requestIn(fields),

@@ -1,6 +1,6 @@
 /** Writes what the set-up has done into the audit log. */
 import { DEFAULT_SITE } from '../../lib/base/sites.ts'
-import type { Step } from '../../lib/startup/setup/plan.ts'
+import type { SetupStep } from '../../lib/startup/setup/plan.ts'
 import type { Wizard } from '../../lib/startup/setup/wizard/wizard.ts'
 import type { AppContext } from '../context.ts'
 import { record } from '../http/audit-log.ts'
@@ -15,7 +15,7 @@ export const recordCommands = (
   c: Ctx,
   app: AppContext,
   wizard: Wizard,
-  steps: Step[],
+  steps: SetupStep[],
   isDone: boolean,
 ): void => {
   const lines = steps.map(({ command }) => command).join('\n')

@@ -5,7 +5,7 @@ import { siteNamed } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { createConsent } from '../../lib/jobs/versions/consent.ts'
 import type { Shortfalls } from '../../lib/startup/setup/wizard/accept.ts'
-import { isStage, type Stage, stages } from '../../lib/startup/setup/wizard/state.ts'
+import { isStage, stages, type WizardStage } from '../../lib/startup/setup/wizard/state.ts'
 import type { Wizard } from '../../lib/startup/setup/wizard/wizard.ts'
 import { addressPage } from '../../views/setup/address.ts'
 import { planPage } from '../../views/setup/plan.ts'
@@ -18,7 +18,7 @@ import { maybe, text } from '../http/fields.ts'
 import { personIn } from '../http/request.ts'
 import { type Ctx, sendPage } from '../http/respond.ts'
 import { route } from '../http/route.ts'
-import type { Fields } from '../http/validate.ts'
+import type { FormFields } from '../http/validate.ts'
 import { canEnterDemo, canLeaveDemo } from './demo.ts'
 import { answersIn, tokensIn } from './fields.ts'
 import { recordCommands, recordWrite } from './record.ts'
@@ -114,16 +114,16 @@ const wizards = ({ setup, config }: Options) => {
 
 const ownerIn = (c: Ctx): string => personIn(c).name
 
-const stageOf = (word: string): Stage => {
+const stageOf = (word: string): WizardStage => {
   if (isStage(word)) return word
   throw new AppError('not-found', 'The set-up has no such page.', { next: paths.setup() })
 }
 
-type Shown = { fault?: AppError | undefined; fields?: Fields | undefined }
+type Shown = { fault?: AppError | undefined; fields?: FormFields | undefined }
 
 type Screen = 'address' | 'plan'
 
-const screenFor = (wizard: Wizard, stage: Stage): Screen =>
+const screenFor = (wizard: Wizard, stage: WizardStage): Screen =>
   stage !== 'address' && wizard.openProposal() ? 'plan' : 'address'
 
 const show = (c: Ctx, app: Options, wizard: Wizard, screen: Screen, { fault, fields }: Shown) => {
@@ -149,7 +149,7 @@ const show = (c: Ctx, app: Options, wizard: Wizard, screen: Screen, { fault, fie
 }
 
 /** Runs a step. Its error is shown on the screen where it can be corrected. */
-const answer = async (c: Ctx, app: Options, stage: Stage, fields: Fields) => {
+const answer = async (c: Ctx, app: Options, stage: WizardStage, fields: FormFields) => {
   const owner = ownerIn(c)
   try {
     return await wizards(app).runStep(owner, async (wizard) => {
@@ -179,7 +179,7 @@ const acceptPlan = async (
   c: Ctx,
   app: Options,
   wizard: Wizard,
-  fields: Fields,
+  fields: FormFields,
 ): Promise<Shortfalls> => {
   const proposal = wizard.openProposal()
   if (!proposal)

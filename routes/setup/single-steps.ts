@@ -1,12 +1,12 @@
 /** The steps of the set-up as scripts post them, one by one. Each returns the name of the next. */
 import { AppError } from '../../lib/base/errors.ts'
 import { loginFrom } from '../../lib/startup/setup/ssh-key.ts'
-import type { Stage } from '../../lib/startup/setup/wizard/state.ts'
+import type { WizardStage } from '../../lib/startup/setup/wizard/state.ts'
 import type { Wizard } from '../../lib/startup/setup/wizard/wizard.ts'
 import type { AppContext } from '../context.ts'
 import { personIn } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'
-import type { Fields } from '../http/validate.ts'
+import type { FormFields } from '../http/validate.ts'
 import { loginIn, requestIn, targetIn, ticked, tokensIn, words } from './fields.ts'
 import { recordCommands, recordWrite } from './record.ts'
 import { demandIdle } from './sites.ts'
@@ -15,10 +15,10 @@ type Action = (it: {
   c: Ctx
   app: AppContext
   wizard: Wizard
-  fields: Fields
-}) => Promise<Stage | undefined>
+  fields: FormFields
+}) => Promise<WizardStage | undefined>
 
-export const singleSteps: Record<Stage, Action> = {
+export const singleSteps: Record<WizardStage, Action> = {
   async address({ wizard, fields }) {
     await wizard.readCertificate(fields.address ?? '', targetIn(fields))
     return 'certificate'

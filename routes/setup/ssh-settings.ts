@@ -17,7 +17,7 @@ import { statusOf } from '../http/errors.ts'
 import { maybe } from '../http/fields.ts'
 import { known } from '../http/form-errors.ts'
 import { type Ctx, sendPage } from '../http/respond.ts'
-import { type Mistake, route } from '../http/route.ts'
+import { type FormMistake, route } from '../http/route.ts'
 
 const sshForm = () =>
   z
@@ -52,7 +52,7 @@ const inPerson = {
   types: ['text/html'],
 } as const
 
-const again = ({ c, error, typed: { user = '', port = '' } }: Mistake, app: AppContext) =>
+const again = ({ c, error, typed: { user = '', port = '' } }: FormMistake, app: AppContext) =>
   showForm(c, app, { login: { user, port } }, error)
 
 /** The key in use, or else a new one with the changes that the configuration needs for it. */

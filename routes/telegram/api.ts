@@ -9,7 +9,7 @@ import type { AppContext } from '../context.ts'
 type Methods = ApiMethods<never>
 
 /** Throws `DeliveryError`, in which the token is masked. */
-export type Call = <Name extends keyof Methods>(
+export type TelegramCall = <Name extends keyof Methods>(
   method: Name,
   body: Parameters<Methods[Name]>[0],
 ) => Promise<ReturnType<Methods[Name]>>
@@ -25,7 +25,7 @@ const findFailure = (status: number, answer: string): DeliveryError | undefined 
     ? new Conflict('Another program reads the messages of this bot.', true)
     : findMove(status, answer)
 
-export const createCall = (app: AppContext, id: number, signal: AbortSignal): Call => {
+export const createCall = (app: AppContext, id: number, signal: AbortSignal): TelegramCall => {
   /** Each reading of a secret is audited, so the token is kept until it is refused. */
   let token: string | undefined
   return async (method, body) => {

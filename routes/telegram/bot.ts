@@ -15,7 +15,7 @@ import { createCards } from './cards.ts'
 import { createConversations } from './conversations.ts'
 
 /** `until` is in monotonic ms. */
-export type Invitation = { account: string; code: string; link: string; until: number }
+export type TelegramInvitation = { account: string; code: string; link: string; until: number }
 
 export type Bot = {
   readName(): Promise<string>
@@ -27,7 +27,7 @@ export type Bot = {
 
 type Options = {
   signal: AbortSignal
-  findInvitation(): Invitation | undefined
+  findInvitation(): TelegramInvitation | undefined
   dropInvitation(): void
   end(): void
 }

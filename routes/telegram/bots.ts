@@ -3,17 +3,17 @@ import { randomBytes } from 'node:crypto'
 import { minutes } from '../../lib/base/clock.ts'
 import { messageOf } from '../../lib/base/errors.ts'
 import type { AppContext } from '../context.ts'
-import type { Bot, Invitation } from './bot.ts'
+import type { Bot, TelegramInvitation } from './bot.ts'
 import type { Bots } from './types.ts'
 
 const INVITATION_MS = minutes(10)
 
 export const createBots = (getApp: () => AppContext): Bots => {
   const running = new Map<number, { bot: Promise<Bot>; stop: AbortController }>()
-  const invitations = new Map<number, Invitation>()
+  const invitations = new Map<number, TelegramInvitation>()
   let stopListening: (() => void)[] = []
 
-  const findInvitation = (channel: number): Invitation | undefined => {
+  const findInvitation = (channel: number): TelegramInvitation | undefined => {
     const invitation = invitations.get(channel)
     return invitation && getApp().clock.monotonic() < invitation.until ? invitation : undefined
   }

@@ -10,7 +10,7 @@ import type { Card } from '../../lib/incidents/alerts/pairings.ts'
 import { type ChannelSettings, DeliveryError } from '../../lib/incidents/alerts/types.ts'
 import { type Caller, covers } from '../../lib/safety/accounts/auth.ts'
 import type { AppContext } from '../context.ts'
-import type { Call } from './api.ts'
+import type { TelegramCall } from './api.ts'
 import { perform, roleFor } from './effects.ts'
 import { readCardStanding } from './standing.ts'
 
@@ -23,7 +23,12 @@ export type Cards = {
   press(query: CallbackQuery, caller: Caller | undefined): Promise<void>
 }
 
-type Options = { channel: number; call: Call; signal: AbortSignal; warn(error: unknown): void }
+type Options = {
+  channel: number
+  call: TelegramCall
+  signal: AbortSignal
+  warn(error: unknown): void
+}
 
 const VALID_MS = hours(24)
 const MOST_CARDS = 30

@@ -1,7 +1,7 @@
 /** Passes the messages of a paired person to the chat, and its answers back. */
 
 import type { LiveTurn } from '../../lib/assistant/chat/chat.ts'
-import type { Step } from '../../lib/assistant/chat/store.ts'
+import type { ChatStep } from '../../lib/assistant/chat/store.ts'
 import { offersOf } from '../../lib/assistant/chat/text.ts'
 import { isWithin, minutes, seconds, sleep } from '../../lib/base/clock.ts'
 import { errorText, toAppError } from '../../lib/base/errors.ts'
@@ -11,7 +11,7 @@ import { plainMessage } from '../../lib/incidents/alerts/channels/telegram.ts'
 import { DeliveryError } from '../../lib/incidents/alerts/types.ts'
 import { type Caller, covers } from '../../lib/safety/accounts/auth.ts'
 import type { AppContext } from '../context.ts'
-import type { Call } from './api.ts'
+import type { TelegramCall } from './api.ts'
 import type { Cards } from './cards.ts'
 
 export type Conversations = {
@@ -20,7 +20,7 @@ export type Conversations = {
 }
 
 type Options = {
-  call: Call
+  call: TelegramCall
   cards: Cards
   signal: AbortSignal
   warn(error: unknown): void
@@ -69,7 +69,7 @@ export const createConversations = (app: AppContext, options: Options): Conversa
   }
 
   /** An order that waits or goes on in a job gets a message that follows it to its result. */
-  const hasCard = (step: Step | undefined): boolean =>
+  const hasCard = (step: ChatStep | undefined): boolean =>
     (step?.approval ?? app.tools.action(step?.action ?? 0)?.job) !== undefined
 
   /** The output of a tool stays at home; only what the chat says about it is sent. `told` has the ids of steps. */

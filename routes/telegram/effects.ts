@@ -6,7 +6,7 @@ import { AppError } from '../../lib/base/errors.ts'
 import { withStop } from '../../lib/base/format.ts'
 import { keyOf, parseKey } from '../../lib/base/keys.ts'
 import type { Requester } from '../../lib/base/requester.ts'
-import type { Card, Effect } from '../../lib/incidents/alerts/pairings.ts'
+import type { ButtonEffect, Card } from '../../lib/incidents/alerts/pairings.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { Mute } from '../../lib/incidents/mutes.ts'
 import { whyNoUndo } from '../../lib/jobs/trials/kept.ts'
@@ -25,7 +25,7 @@ import { startOffered } from '../incidents/repair.ts'
 import { USUAL_RULES } from '../incidents/shown-plan.ts'
 
 /** `warnings` are those of its plan, which have to be read before the press. */
-export type Offer = { effect: Effect; warnings: readonly string[] }
+export type ButtonOffer = { effect: ButtonEffect; warnings: readonly string[] }
 
 /** A message may be read by several people, so its buttons are planned for an admin. Each press has its own role. */
 export const READER: Requester = {
@@ -97,7 +97,10 @@ const listCalls = (app: AppContext, problem: PresentProblem): readonly ToolCall[
 }
 
 /** A repair whose later step would ask gets no button, because it would stop halfway. */
-export const offerStep = async (app: AppContext, incident: number): Promise<Offer | undefined> => {
+export const offerStep = async (
+  app: AppContext,
+  incident: number,
+): Promise<ButtonOffer | undefined> => {
   const problem = findProblem(app, incident)
   const calls = problem ? listCalls(app, problem) : []
   if (calls.length === 0) return undefined
@@ -107,7 +110,7 @@ export const offerStep = async (app: AppContext, incident: number): Promise<Offe
     return { effect: { is: 'step', incident, steps }, warnings: [] }
   const question = runs.length === 1 && findOneTap(calls[0]!, runs[0])
   if (!question) return undefined
-  const effect: Effect = { is: 'step', incident, steps, plan: digestPlan(question.plan) }
+  const effect: ButtonEffect = { is: 'step', incident, steps, plan: digestPlan(question.plan) }
   return { effect, warnings: listWarnings(question) }
 }
 
@@ -119,16 +122,16 @@ const findUndo = ({ jobs, clock, sites }: AppContext, id: number): ToolCall | un
 
 export const canUndo = (app: AppContext, job: number): boolean => findUndo(app, job) !== undefined
 
-export const offerUndo = async (app: AppContext, job: number): Promise<Offer | undefined> => {
+export const offerUndo = async (app: AppContext, job: number): Promise<ButtonOffer | undefined> => {
   const call = findUndo(app, job)
   const question = call && findOneTap(call, await tryOut(app, call))
   if (!question) return undefined
-  const effect: Effect = { is: 'undo', job, plan: digestPlan(question.plan) }
+  const effect: ButtonEffect = { is: 'undo', job, plan: digestPlan(question.plan) }
   return { effect, warnings: listWarnings(question) }
 }
 
 /** The plan of a request never changes, so its id stands for it. */
-export const offerApproval = (approval: Approval): Offer | undefined =>
+export const offerApproval = (approval: Approval): ButtonOffer | undefined =>
   isConfirmable(approval)
     ? {
         effect: { is: 'approve', approval: approval.id },
@@ -137,7 +140,7 @@ export const offerApproval = (approval: Approval): Offer | undefined =>
     : undefined
 
 /** Only an admin confirms with a tap. */
-export const roleFor = (effect: Effect): 'operate' | 'admin' =>
+export const roleFor = (effect: ButtonEffect): 'operate' | 'admin' =>
   effect.is === 'mute' || effect.is === 'unmute' || (effect.is === 'step' && !effect.plan)
     ? 'operate'
     : 'admin'
@@ -200,7 +203,7 @@ const unmute = (app: AppContext, id: number, madeAt: number, by: Caller): void =
 export const perform = async (
   app: AppContext,
   card: Card,
-  effect: Effect,
+  effect: ButtonEffect,
   by: Caller,
 ): Promise<void> => {
   if (effect.is === 'mute') return mute(app, effect.incident, by)

@@ -14,17 +14,17 @@ import { readLeaveAlone } from '../incidents/left-alone.ts'
 import { readCourse, readStanding } from '../jobs/repair-of.ts'
 import { judgeJob } from '../jobs/verdict.ts'
 import {
+  type ButtonOffer,
   canUndo,
   findOwnMute,
   findProblem,
-  type Offer,
   offerApproval,
   offerStep,
   offerUndo,
   READER,
 } from './effects.ts'
 
-export type Choices = { lines: string[]; buttons: Omit<CardButton, 'handle'>[] }
+export type ButtonChoices = { lines: string[]; buttons: Omit<CardButton, 'handle'>[] }
 
 export type CardStanding = {
   status: string | undefined
@@ -33,11 +33,16 @@ export type CardStanding = {
   /** The choices are made anew only when this changes, so that a button keeps its plan. */
   phase: string
   /** It may take seconds, because it plans each step. */
-  listChoices(): Promise<Choices>
+  listChoices(): Promise<ButtonChoices>
 }
 
 /** Telegram refuses a button that links to a name of the home network, so links stand in the text. */
-const choose = (app: AppContext, text: string, offer: Offer | undefined, path: string): Choices => {
+const choose = (
+  app: AppContext,
+  text: string,
+  offer: ButtonOffer | undefined,
+  path: string,
+): ButtonChoices => {
   if (!offer)
     return { lines: [`"${text}" needs your login: ${app.alerts.link(path) ?? path}`], buttons: [] }
   const { effect, warnings } = offer
@@ -45,13 +50,13 @@ const choose = (app: AppContext, text: string, offer: Offer | undefined, path: s
   return { lines, buttons: [{ text, effect }] }
 }
 
-const chooseApproval = (app: AppContext, approval: Approval): Choices => {
+const chooseApproval = (app: AppContext, approval: Approval): ButtonChoices => {
   // A viewer sees no command, which could hold a secret.
   const words = actionWords(visibleTo({ ...READER, scope: 'view' }, approval))
   return choose(app, words, offerApproval(approval), paths.approval(approval.id))
 }
 
-const chooseStep = async (app: AppContext, problem: PresentProblem): Promise<Choices> => {
+const chooseStep = async (app: AppContext, problem: PresentProblem): Promise<ButtonChoices> => {
   const { incident, step } = problem
   if (!step?.button) return { lines: [], buttons: [] }
   const offer = await offerStep(app, incident)
@@ -62,7 +67,7 @@ const chooseStep = async (app: AppContext, problem: PresentProblem): Promise<Cho
   return choices
 }
 
-const chooseUnmute = (incident: number, madeAt: number): Choices => ({
+const chooseUnmute = (incident: number, madeAt: number): ButtonChoices => ({
   lines: [],
   buttons: [{ text: 'Stop leaving it alone', effect: { is: 'unmute', incident, madeAt } }],
 })
@@ -119,7 +124,7 @@ export const readCardStanding = (app: AppContext, card: Card): CardStanding => {
     async listChoices() {
       if (awaited) return chooseApproval(app, awaited)
       if (isStopped) return { lines: ['STOP is pressed, so Jarvis changes nothing.'], buttons: [] }
-      const all: Choices[] = []
+      const all: ButtonChoices[] = []
       // The text of the alert has described only the first step.
       if (card.phase !== undefined && button && besideButton)
         all.push({ lines: [withoutPaths(besideButton)], buttons: [] })

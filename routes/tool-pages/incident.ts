@@ -7,17 +7,17 @@ import type { Incident } from '../../lib/incidents/store.ts'
 import type { SpaceLook } from '../../lib/jobs/space/types.ts'
 import type { ReadResult } from '../../lib/tools/define-tool.ts'
 import { withPlainSpaces } from '../../lib/tools/text-table.ts'
-import type { Reader, Result } from '../../lib/tools/types.ts'
+import type { ExecutorResult, Reader } from '../../lib/tools/types.ts'
 import { incidentText } from '../../views/incidents/incident.ts'
 import type { RouteServices } from '../context.ts'
 import { findCloserCall } from '../incidents/closer-look.ts'
 import { buildPage, find } from '../incidents/incidents.ts'
-import { listOffer, type Offer } from '../incidents/steps.ts'
+import { type IncidentOffer, listOffer } from '../incidents/steps.ts'
 
-export const listSteps = ({ steps }: Pick<Offer, 'steps'>): string[] =>
+export const listSteps = ({ steps }: Pick<IncidentOffer, 'steps'>): string[] =>
   steps.map(({ name, text }) => `- step "${name}": ${harmless(text)}`)
 
-const describeOffer = ({ id }: Incident, offer: Offer, mayAct: boolean): string[] => {
+const describeOffer = ({ id }: Incident, offer: IncidentOffer, mayAct: boolean): string[] => {
   const { steps, others } = offer
   const heading = mayAct
     ? 'Steps for incident_repair, the advised one first:'
@@ -29,7 +29,7 @@ const describeOffer = ({ id }: Incident, offer: Offer, mayAct: boolean): string[
   return steps.length > 0 ? [heading, ...listSteps(offer), ...forPeople] : forPeople
 }
 
-const hasNothingToFree = (look: Result | undefined): boolean =>
+const hasNothingToFree = (look: ExecutorResult | undefined): boolean =>
   (look?.data as Partial<SpaceLook> | undefined)?.items?.every(({ caution }) => caution) === true
 
 export const readIncident = async (

@@ -12,17 +12,17 @@ import { REPORT_OUTCOME_MS } from '../../lib/tools/approval-flow.ts'
 import { refusal, type ToolCall } from '../../lib/tools/define-tool.ts'
 import type { Pages } from '../../lib/tools/pages/pages.ts'
 import { taintContextOf } from '../../lib/tools/policy-input.ts'
-import { MAX_WAIT_MS, type Result, type ToolRequest } from '../../lib/tools/types.ts'
+import { type ExecutorResult, MAX_WAIT_MS, type ToolRequest } from '../../lib/tools/types.ts'
 import type { RouteServices } from '../context.ts'
 import { find } from '../incidents/incidents.ts'
-import { listOffer, type Step } from '../incidents/steps.ts'
+import { type IncidentStep, listOffer } from '../incidents/steps.ts'
 import { listSteps } from './incident.ts'
 
 const LOOK_EVERY_MS = 100
 
-type Outcome = Omit<Result, 'took'>
+type Outcome = Omit<ExecutorResult, 'took'>
 
-const findStep = (app: RouteServices, incident: Incident, name: string): Step => {
+const findStep = (app: RouteServices, incident: Incident, name: string): IncidentStep => {
   const { id, endedAt, nextStep } = incident
   if (endedAt !== undefined)
     throw refusal('state', 'conflict', `Incident ${id} is resolved, so nothing was changed.`)
@@ -72,7 +72,11 @@ export const createRepairs = (app: RouteServices): Pick<Pages, 'resolveStep' | '
   /** By the same key: a call that waits for its approval. Once it has worked, the incident no longer offers its step. */
   const awaited = new Map<string, { call: ToolCall; approval: number }>()
 
-  const makeCall = async (key: string, call: ToolCall, from: ToolRequest): Promise<Result> => {
+  const makeCall = async (
+    key: string,
+    call: ToolCall,
+    from: ToolRequest,
+  ): Promise<ExecutorResult> => {
     const result = await app.tools.call({ ...from, ...call })
     if (result.approval && from.caller.kind === 'machine' && !from.context)
       awaited.set(key, { call, approval: result.approval.id })
@@ -86,7 +90,10 @@ export const createRepairs = (app: RouteServices): Pick<Pages, 'resolveStep' | '
     return action && !toldAt && clock.now() - endedAt < REPORT_OUTCOME_MS ? call : undefined
   }
 
-  const follow = async (id: number, { waitMs = MAX_WAIT_MS }: ToolRequest): Promise<Result> => {
+  const follow = async (
+    id: number,
+    { waitMs = MAX_WAIT_MS }: ToolRequest,
+  ): Promise<ExecutorResult> => {
     const since = clock.monotonic()
     for (; ; await sleep(clock, LOOK_EVERY_MS)) {
       const job = jobs.find(id)!
@@ -97,7 +104,7 @@ export const createRepairs = (app: RouteServices): Pick<Pages, 'resolveStep' | '
     }
   }
 
-  const start = (incident: Incident, step: Step, from: ToolRequest): number => {
+  const start = (incident: Incident, step: IncidentStep, from: ToolRequest): number => {
     if (!('plan' in step)) return runbooks.jobOf(incident.id)!.id
     const context = from.caller.kind === 'person' ? undefined : taintContextOf(from)
     return runbooks.start(incident.id, from.caller, step.plan, context).id

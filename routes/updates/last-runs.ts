@@ -4,7 +4,7 @@ import type { Job, StepRow } from '../../lib/base/job.ts'
 import type { SiteId } from '../../lib/base/sites.ts'
 import type { Jobs } from '../../lib/jobs/jobs.ts'
 import { AFTER, DOWNLOAD, type GuestsInput, kindIn } from '../../lib/jobs/updates/guest-notes.ts'
-import { isUpToDate, type Leftovers } from '../../lib/jobs/updates/leftovers.ts'
+import { isUpToDate, type UpdateLeftovers } from '../../lib/jobs/updates/leftovers.ts'
 import { leftBy } from '../../lib/jobs/updates/manager.ts'
 import type { NodesInput } from '../../lib/jobs/updates/node-job.ts'
 import { MOST_JOBS, resultIn, resultStep, updatesTarget } from '../../lib/jobs/updates/results.ts'
@@ -44,7 +44,7 @@ const ofNode = (job: Job, node: string): LastRun | undefined => {
 export const lastRuns = (jobs: Pick<Jobs, 'list' | 'saved'>, site: SiteId) => {
   const guests = new Map<number, LastRun | undefined>()
   const nodes = new Map<string, LastRun | undefined>()
-  const leftOnNodes = new Map<string, Leftovers & { at: number }>()
+  const leftOnNodes = new Map<string, UpdateLeftovers & { at: number }>()
   for (const job of jobs.list({ target: updatesTarget({ site }), limit: MOST_JOBS })) {
     const input = job.input as Partial<GuestsInput & NodesInput>
     const savedBy = (step: string) => jobs.saved(job.id, step)

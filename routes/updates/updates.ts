@@ -7,13 +7,13 @@ import { siteNamed } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { WEEKDAYS } from '../../lib/jobs/schedules/window.ts'
 import { flagsOf } from '../../lib/jobs/updates/guest-notes.ts'
-import type { Result } from '../../lib/tools/types.ts'
+import type { ExecutorResult } from '../../lib/tools/types.ts'
 import { faultText } from '../../views/backups/forms.ts'
 import { guidedHint } from '../../views/setup/lab.ts'
 import { SCHEDULE_LABELS } from '../../views/updates/schedule.ts'
 import { pageWith } from '../../views/updates/selection.ts'
 import {
-  type Refused,
+  type RefusedUpdateForm,
   type SiteUpdates,
   updatesJson,
   updatesPage,
@@ -28,7 +28,7 @@ import { statusOf } from '../http/errors.ts'
 import { maybe, maybeWhole } from '../http/fields.ts'
 import { siteIn } from '../http/request.ts'
 import { formOf, sendPage } from '../http/respond.ts'
-import { type Mistake, pageTypes, route } from '../http/route.ts'
+import { type FormMistake, pageTypes, route } from '../http/route.ts'
 import { readBody } from '../http/validate.ts'
 import { refreshStaleLists } from './fresh-lists.ts'
 import { holdSchema } from './holds.ts'
@@ -213,14 +213,14 @@ const action = {
 } as const
 
 /** A refused form is shown with its site alone, so that the reason is in sight. */
-const siteOfForm = (app: AppContext, typed: Mistake['typed']): SiteUpdates => {
+const siteOfForm = (app: AppContext, typed: FormMistake['typed']): SiteUpdates => {
   const sites = updatesIn(app)
   return sites.find(({ site }) => site === typed.cluster) ?? sites[0]!
 }
 
 const showAgain =
-  (form: Refused['form']) =>
-  async ({ c, error, typed }: Mistake, app: AppContext): Promise<Response> => {
+  (form: RefusedUpdateForm['form']) =>
+  async ({ c, error, typed }: FormMistake, app: AppContext): Promise<Response> => {
     // `typed` has no repeated fields.
     const ticked = Object.entries(await readBody(c)).flatMap(([name, values]) =>
       [values].flat().map((value) => `${name}=${value}`),
@@ -240,7 +240,7 @@ const showAgain =
     return sendPage(c, app, { ...page, status: statusOf[error.kind] })
   }
 
-const pageAfter = ({ data }: Result): string =>
+const pageAfter = ({ data }: ExecutorResult): string =>
   typeof data?.url === 'string' ? data.url : paths.updates()
 
 export const updateGuests = route(

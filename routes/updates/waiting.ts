@@ -12,7 +12,7 @@ import { warnOfNextRelease } from '../../lib/jobs/updates/application/obstacles.
 import {
   describeLeftovers,
   hasLeftovers,
-  type Leftovers,
+  type UpdateLeftovers,
 } from '../../lib/jobs/updates/leftovers.ts'
 import type { Package } from '../../lib/jobs/updates/packages.ts'
 import { UPGRADABLE_SYSTEM } from '../../lib/jobs/updates/release/survey.ts'
@@ -34,7 +34,7 @@ export type UpdatesContext = Pick<
   'checks' | 'sites' | 'jobs' | 'clusterJobs' | 'safety' | 'clock' | 'records' | 'stop'
 >
 
-const leftOutOf = (left: Leftovers & { at: number }): LeftOut | undefined => {
+const leftOutOf = (left: UpdateLeftovers & { at: number }): LeftOut | undefined => {
   if (!hasLeftovers(left)) return undefined
   const { at, kept = [], broken = [] } = left
   return {

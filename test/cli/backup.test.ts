@@ -18,7 +18,7 @@ import { migrate, readMigrations, schemaVersion } from '../../lib/base/db/migrat
 import { createLog } from '../../lib/base/log.ts'
 import { createChannelStore } from '../../lib/incidents/alerts/channel-store.ts'
 import { HEARTBEAT, sendHeartbeat } from '../../lib/incidents/alerts/heartbeat.ts'
-import type { Message } from '../../lib/incidents/alerts/types.ts'
+import type { AlertMessage } from '../../lib/incidents/alerts/types.ts'
 import type { OwnFailure } from '../../lib/incidents/problems/types.ts'
 import { createRedaction } from '../../lib/startup/setup/doctor/report.ts'
 import { scheduleSelfCare } from '../../lib/startup/wiring/self-care.ts'
@@ -267,7 +267,7 @@ backups('the gap is told once, the heartbeat needs polls, and a failed backup is
     const it = await used(folder)
     fs.appendFileSync(it.file, 'backups: { folder: not/mounted }\n')
     const tasks = new Map<string, () => Promise<void>>()
-    const told: Message[] = []
+    const told: AlertMessage[] = []
     const watchers: (() => OwnFailure[])[] = []
     const resources = { at: Date.now(), limit: hours(1), failure: {} as object | undefined }
     await inCopy(it.db, async (db) => {
@@ -284,7 +284,7 @@ backups('the gap is told once, the heartbeat needs polls, and a failed backup is
         },
         secrets: { has: () => true, read: () => `${t.url}/ping/abc` },
         cluster: { snapshot: () => ({ parts: { resources } }) },
-        alerts: { tell: (message: Message) => told.push(message), isCutOff: () => false },
+        alerts: { tell: (message: AlertMessage) => told.push(message), isCutOff: () => false },
         failure: () => undefined,
         incidents: { watchOwn: (watcher: () => OwnFailure[]) => watchers.push(watcher) },
       } as unknown as Services)

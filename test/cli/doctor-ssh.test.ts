@@ -8,7 +8,7 @@ import type { Lab } from '../../lab/lab.ts'
 import { openDb } from '../../lib/base/db/db.ts'
 import { migrate, readMigrations } from '../../lib/base/db/migrate.ts'
 import { smart } from '../../lib/cluster/probes/commands/smart.ts'
-import type { Finding } from '../../lib/startup/setup/doctor/finding.ts'
+import type { DoctorFinding } from '../../lib/startup/setup/doctor/finding.ts'
 import { checkCommandProbes } from '../../lib/startup/setup/doctor/probes.ts'
 import { root, run, withFolder } from './driver.ts'
 import { startPromptLab } from './servers.ts'
@@ -43,7 +43,7 @@ ${key ? 'ssh: { keyFile: key }\n' : ''}`
   return { JARVIS_CONFIG: file, JARVIS_DATA: folder, JARVIS_PORT: '0' }
 }
 
-const findings = async (env: Record<string, string>): Promise<Finding[]> =>
+const findings = async (env: Record<string, string>): Promise<DoctorFinding[]> =>
   JSON.parse((await run(['doctor', '--json'], { env })).out)
 
 doctor('without a key it says what is missing, and how to create one', (t) =>

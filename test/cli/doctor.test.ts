@@ -27,7 +27,7 @@ import { createOwnCertificate } from '../../lib/safety/certificates/own-certific
 import { levels } from '../../lib/safety/levels.ts'
 import { createLimits } from '../../lib/safety/limits.ts'
 import { createSettings } from '../../lib/safety/settings.ts'
-import type { Finding } from '../../lib/startup/setup/doctor/finding.ts'
+import type { DoctorFinding } from '../../lib/startup/setup/doctor/finding.ts'
 import { checkSafety } from '../../lib/startup/setup/doctor/safety.ts'
 import { envOf } from '../routes/setup/visitor.ts'
 import { root, run, withFolder } from './driver.ts'
@@ -47,7 +47,7 @@ doctor.after(async (t) => {
 
 const examine = async (env: Record<string, string>, given: Partial<Io> = {}) => {
   const { code, out } = await run(['doctor', '--json'], { env, ...given })
-  const findings: Finding[] = JSON.parse(out)
+  const findings: DoctorFinding[] = JSON.parse(out)
   return {
     code,
     findings,
@@ -86,7 +86,7 @@ ${nodes}
 
 doctor('the certificate: off, on with the fingerprint to compare, expired, for another name', (t) =>
   withFolder(async (folder) => {
-    const told = (finding: Finding | undefined) => `${finding?.state}: ${finding?.text}`
+    const told = (finding: DoctorFinding | undefined) => `${finding?.state}: ${finding?.text}`
     const at = (server: string) =>
       jarvis(folder, t.single, (yaml) => yaml.replace('{ host: 127.0.0.1, port: 0 }', server))
     const look = async (server: string, given: Partial<Io> = {}) =>

@@ -3,7 +3,7 @@ import * as fs from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type Control, listenControl } from '../../cli/control.ts'
+import { type ControlSocket, listenControl } from '../../cli/control.ts'
 import { allow } from '../support/actions.ts'
 import { foundProject, scanOf } from '../support/found-projects.ts'
 import { createLocalShell } from '../support/local-shell.ts'
@@ -23,7 +23,7 @@ const rule = {
   reason: 'It has <ECC>.',
 }
 let jarvis: TestJarvis
-let control: Control
+let control: ControlSocket
 
 const scan = (...flags: string[]) =>
   run(['projects', 'scan', ...flags], { env: { JARVIS_LAB: '1', JARVIS_DATA: shell.home } })

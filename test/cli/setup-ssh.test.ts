@@ -8,7 +8,7 @@ import type { Lab } from '../../lab/lab.ts'
 import { LAB_PASSWORD } from '../../lab/proxmox/access.ts'
 import { openDb } from '../../lib/base/db/db.ts'
 import { createSettings } from '../../lib/safety/settings.ts'
-import type { Finding } from '../../lib/startup/setup/doctor/finding.ts'
+import type { DoctorFinding } from '../../lib/startup/setup/doctor/finding.ts'
 import { run, withFolder } from './driver.ts'
 import { startPromptLab } from './servers.ts'
 
@@ -68,7 +68,7 @@ setup('unattended: the named host keys are stored, and the doctor can log in', (
     assert.match(told('agent').failure, 'refuses the connection')
     assert.equal(await pinsIn(folder), [{ host: 'pve', by: 'the command line' }])
     assert.match(readFileSync(env.JARVIS_CONFIG, 'utf8'), /^ssh:\n {2}keyFile: id\n/m)
-    const all: Finding[] = JSON.parse((await run(['doctor', '--json'], { env })).out)
+    const all: DoctorFinding[] = JSON.parse((await run(['doctor', '--json'], { env })).out)
     const of = (name: string) => all.find((f) => f.name === `${name} ssh`)
     assert.match(of('pve')!.text, /^Login as root works\./)
     assert.is(of('agent')?.state, 'warn')

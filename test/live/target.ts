@@ -7,7 +7,7 @@ import type { Db } from '../../lib/base/db/db.ts'
 import { AppError, toAppError } from '../../lib/base/errors.ts'
 import { silentLog } from '../../lib/base/log.ts'
 import { createProxmox } from '../../lib/cluster/proxmox/client.ts'
-import type { Params } from '../../lib/cluster/proxmox/path.ts'
+import type { ProxmoxParams } from '../../lib/cluster/proxmox/path.ts'
 import { createIdentity } from '../../lib/cluster/ssh/identity.ts'
 import { createSsh } from '../../lib/cluster/ssh/ssh.ts'
 
@@ -20,9 +20,9 @@ export type Target = {
   /** Whether a script succeeds. Throws if the node does not answer. */
   holds(script: string): Promise<boolean>
   /** Reads with the audit token of the configuration, or with that of the drill, which sees backups. */
-  get<T>(path: string, params?: Params, as?: 'drill'): Promise<T>
+  get<T>(path: string, params?: ProxmoxParams, as?: 'drill'): Promise<T>
   /** Writes with the token of the drill and waits for the task. Throws if that fails. */
-  write(method: 'post' | 'put' | 'delete', path: string, params?: Params): Promise<void>
+  write(method: 'post' | 'put' | 'delete', path: string, params?: ProxmoxParams): Promise<void>
   useToken(token: Token): void
   close(): void
 }
@@ -47,7 +47,7 @@ export const openTarget = (config: RealConfig, node: string, db: Db, clock: Cloc
   })
 
   /** A busy node lets some requests time out. */
-  const get = async <T>(path: string, params?: Params, as?: 'drill'): Promise<T> => {
+  const get = async <T>(path: string, params?: ProxmoxParams, as?: 'drill'): Promise<T> => {
     for (let tries = 1; ; tries++) {
       try {
         return await api.get<T>(path, params, { role: as ? 'operate' : 'audit' })

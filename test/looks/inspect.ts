@@ -2,13 +2,13 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Page } from 'playwright-core'
-import type { Mode } from '../../views/components/navigation.ts'
+import type { DisplayMode } from '../../views/components/navigation.ts'
 import { violations } from '../browser/accessibility.ts'
 import { holds } from '../browser/browser.ts'
 import { tableFaults } from '../browser/table-faults.ts'
 
 export type Size = { width: number; height: number; isTouch?: boolean }
-export type View = { size: Size; mode: Mode }
+export type View = { size: Size; mode: DisplayMode }
 
 export const PHONE: Size = { width: 360, height: 800, isTouch: true }
 export const LAPTOP: Size = { width: 1366, height: 768 }

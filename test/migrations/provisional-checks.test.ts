@@ -13,7 +13,7 @@ import { type Checks, createChecks } from '../../lib/cluster/checks/checks.ts'
 import { checkOf } from '../../lib/cluster/checks/define.ts'
 import { proposalsFor } from '../../lib/cluster/checks/proposals.ts'
 import { improveCheck } from '../../lib/cluster/checks/try-proposal.ts'
-import type { Check, Result } from '../../lib/cluster/checks/types.ts'
+import type { Check, CheckResult } from '../../lib/cluster/checks/types.ts'
 import { fakeClock } from '../support/clock.ts'
 
 const test = suite('correction of proposed checks')
@@ -24,7 +24,7 @@ const site = { insecure: true, connectTo: '192.0.2.3' }
 /** Each server has its port as its key. Without a status, it speaks no HTTP. */
 type Server = { status?: number; owner?: string; certificate?: 'valid' | 'self-signed' | 'expired' }
 
-const answer = (server: Server | undefined, check: Check): Result => {
+const answer = (server: Server | undefined, check: Check): CheckResult => {
   if (!server) return { code: 'refused', text: 'connection refused' }
   if (check.type === 'tcp') return { code: 'ok', text: 'open' }
   const { status } = server

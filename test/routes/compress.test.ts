@@ -7,7 +7,7 @@ import { Hono } from 'hono'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { compress } from '../../routes/compress.ts'
-import type { Env } from '../../routes/context.ts'
+import type { HttpEnv } from '../../routes/context.ts'
 import { openSite, type Site } from '../support/site.ts'
 
 const compressing = suite<{ site: Site }>('compression')
@@ -50,8 +50,8 @@ compressing('a short answer is not compressed', async ({ site }) => {
 })
 
 compressing('all cookies of a compressed page arrive', async () => {
-  const app = new Hono<Env>().use(compress()).get('/', (c) => {
-    c.set('client', { https: false } as Env['Variables']['client'])
+  const app = new Hono<HttpEnv>().use(compress()).get('/', (c) => {
+    c.set('client', { https: false } as HttpEnv['Variables']['client'])
     for (const name of ['one', 'two']) c.header('Set-Cookie', `${name}=1`, { append: true })
     return c.html('<p>'.repeat(1000))
   })

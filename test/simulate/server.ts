@@ -4,7 +4,7 @@ import { connectCluster, createServices, openStorage, serve } from '../../jarvis
 import type { Clock } from '../../lib/base/clock.ts'
 import { loadConfig } from '../../lib/base/config/config.ts'
 import type { Log } from '../../lib/base/log.ts'
-import type { Check, Result } from '../../lib/cluster/checks/types.ts'
+import type { Check, CheckResult } from '../../lib/cluster/checks/types.ts'
 import type { OwnContainer } from '../../lib/cluster/own-container.ts'
 import { type Probes, scheduledProbes } from '../support/probes.ts'
 import type { Cluster } from './cluster.ts'
@@ -24,7 +24,7 @@ export type Machine = {
   roles: Record<string, string[]>
   probes: Probes
   ownContainer?: OwnContainer
-  runCheck(check: Check): Result
+  runCheck(check: Check): CheckResult
 }
 
 const base = loadConfig({ root: ROOT, env: { JARVIS_LAB: '1' } })

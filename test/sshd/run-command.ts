@@ -7,7 +7,7 @@ import {
   RUN_OPTIONS,
 } from '../../lib/safety/commands/command-policy.ts'
 import { readOnly } from '../../lib/safety/commands/read-only-rule.ts'
-import type { Access } from '../../lib/safety/commands/rule.ts'
+import type { SandboxAccess } from '../../lib/safety/commands/rule.ts'
 import { prepareCommand, runOverSsh } from '../../lib/tools/nodes/command-tool.ts'
 import { createSandboxes } from '../../lib/tools/sandboxes.ts'
 import type { Stage } from '../lib/cluster/ssh/ssh-client.ts'
@@ -40,7 +40,7 @@ export const read = async (s: Stage, line: string, shell?: CommandPolicy) =>
   (await (await prepare(s, line, shell)).read!(calm())).data as Output
 
 /** Runs any script in the sandbox, as if the table of allowed commands had a hole. */
-export const isolated = (s: Stage, script: string, access: Access[] = []) => {
+export const isolated = (s: Stage, script: string, access: SandboxAccess[] = []) => {
   const hole = createCommandPolicy([readOnly('sh', '-c:text', '', [], [], { access })])
   return read(s, `sh -c ${quote(script)}`, hole)
 }

@@ -16,7 +16,7 @@ import { keys } from '../../routes/account/keys.ts'
 import { logIn, logOut, showLogin } from '../../routes/account/login.ts'
 import * as settings from '../../routes/account/settings.ts'
 import * as users from '../../routes/account/users.ts'
-import type { App, AppContext, Env } from '../../routes/context.ts'
+import type { App, AppContext, HttpEnv } from '../../routes/context.ts'
 import { cookieName } from '../../routes/http/cookies.ts'
 import { createFailures } from '../../routes/http/errors.ts'
 import { type GuardOptions, guard } from '../../routes/http/guard.ts'
@@ -180,7 +180,7 @@ const toys: readonly Route[] = [
 ]
 
 const openToys = (needs: AppContext, options: GuardOptions, more: readonly Route[]): App => {
-  const app: App = new Hono<Env>()
+  const app: App = new Hono<HttpEnv>()
   const failures = createFailures(needs)
   app.use(guard(needs, options))
   bindRoutes(app, needs, [...toys, ...more])
@@ -229,7 +229,7 @@ const visitors = (app: App, auth: Auth) => {
       encrypted: at.startsWith('https:'),
     }
     const incoming = { socket, headers: { host: new URL(at).host, ...headers } }
-    const env = { incoming, ...(local && { local }) } as unknown as Env['Bindings']
+    const env = { incoming, ...(local && { local }) } as unknown as HttpEnv['Bindings']
     const init = { method, headers, ...(body !== undefined && { body }) }
     return followMoved(path, (to) => app.request(at + to, init, env))
   }

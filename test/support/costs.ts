@@ -2,9 +2,9 @@
 
 import type { PeriodState } from '../../lib/assistant/llm/budget.ts'
 import {
-  type Call,
   type CostStore,
   EMPTY_SUM,
+  type ModelCall,
   type Slice,
 } from '../../lib/assistant/llm/cost-store.ts'
 import { costsOf } from '../../lib/assistant/llm/costs.ts'
@@ -26,7 +26,7 @@ const slice = (purpose: string, usd: number, more: Partial<Slice> = {}): Slice =
   ...more,
 })
 
-const call = (purpose: string, more: Partial<Call> = {}): Call => ({
+const call = (purpose: string, more: Partial<ModelCall> = {}): ModelCall => ({
   id: 1,
   at: NOON - 60_000,
   provider: 'claude',

@@ -1,5 +1,5 @@
 /** Shared helpers for tests of models: a question, and what the model answered. */
-import type { LlmRequest, Part, RawPart, ToolSpec } from '../../lib/assistant/llm/types.ts'
+import type { LlmRequest, RawPart, StreamPart, ToolSpec } from '../../lib/assistant/llm/types.ts'
 
 export const guestStart: ToolSpec = {
   name: 'guest_start',
@@ -20,7 +20,7 @@ export const question = (text = 'How are you?', more: Partial<LlmRequest> = {}):
   ...more,
 })
 
-type AnyPart = Part | RawPart
+type AnyPart = StreamPart | RawPart
 
 /** Every part that arrived, and the whole. */
 export const heard = async <P extends AnyPart>(stream: AsyncIterable<P>) => {

@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type Layout, parseLayout } from '../../lib/jobs/space/grow/layout.ts'
+import { type DiskLayout, parseLayout } from '../../lib/jobs/space/grow/layout.ts'
 import { LAYOUT } from '../../lib/jobs/space/grow/scripts.ts'
 import { missing } from './requirements.ts'
 
@@ -122,7 +122,7 @@ backup { archive_dir = "${archive}" backup_dir = "${archive}" }`,
   while fallocate -l $size $MOUNT/filler$((n += 1)); do :; done
 done; sync -f $MOUNT; ! head -c 8K /dev/zero >$MOUNT/etc/more`),
     enlarge: (size: number): string => sh(`truncate -s ${size} image; losetup -c $DISK`),
-    readLayout(): Layout {
+    readLayout(): DiskLayout {
       const { stdout, stderr } = run(LAYOUT, [mount])
       const layout = parseLayout(stdout, mount)
       if (typeof layout === 'string') throw new Error(`${layout}: ${stdout}${stderr}`)

@@ -5,7 +5,7 @@ import type { Connected } from '../../jarvis.ts'
 import type { LlmConfig } from '../../lib/base/config/model-settings.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import { createAuth, type Scope } from '../../lib/safety/accounts/auth.ts'
-import type { Machines } from '../../lib/startup/wiring/machines.ts'
+import type { WiredMachines } from '../../lib/startup/wiring/machines.ts'
 import type { LabControl } from '../../routes/context.ts'
 import { fakeClock } from './clock.ts'
 import { presentIn } from './incidents.ts'
@@ -28,7 +28,7 @@ const smallLab = (): LabControl => {
 }
 
 /** Without a token, every request to the cluster fails before it is sent. */
-const nothingToReach: Machines = {
+const nothingToReach: WiredMachines = {
   cluster: undefined,
   ssh: { hosts: [], identity: {} },
   containerHosts: [],

@@ -2,10 +2,10 @@
 import type {
   BackupState,
   ClusterSnapshot,
-  Failure,
   GuestState,
   NodeState,
-  Part,
+  PollFailure,
+  SourceStatus,
   StorageState,
   TaskState,
 } from '../../lib/cluster/state/types.ts'
@@ -84,7 +84,7 @@ const backup = (vmid: number, name: string, more: Partial<BackupState> = {}): Ba
   ...more,
 })
 
-const parts = (part: Partial<Part>): ClusterSnapshot['parts'] => {
+const parts = (part: Partial<SourceStatus>): ClusterSnapshot['parts'] => {
   const one = { at: HEARD, limit: 15_000, ...part }
   return {
     resources: one,
@@ -197,7 +197,7 @@ export const noQuorum = (): ClusterSnapshot => {
   }
 }
 
-const failure = (kind: Failure['kind'], text: string, next?: string): Failure => ({
+const failure = (kind: PollFailure['kind'], text: string, next?: string): PollFailure => ({
   kind,
   text,
   next,
@@ -205,7 +205,7 @@ const failure = (kind: Failure['kind'], text: string, next?: string): Failure =>
 })
 
 /** Nothing was read yet: no rows, and the given reason (none = the first reading is on its way). */
-export const nothingYet = (why?: Failure): ClusterSnapshot => ({
+export const nothingYet = (why?: PollFailure): ClusterSnapshot => ({
   version: 0,
   now: NOON,
   parts: parts({ at: undefined, failure: why }),

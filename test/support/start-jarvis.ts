@@ -12,7 +12,7 @@ import { type Config, loadConfig } from '../../lib/base/config/config.ts'
 import type { News } from '../../lib/base/event-bus.ts'
 import type { Events } from '../../lib/base/events/types.ts'
 import { createLog } from '../../lib/base/log.ts'
-import type { Machines } from '../../lib/startup/wiring/machines.ts'
+import type { WiredMachines } from '../../lib/startup/wiring/machines.ts'
 import type { LabControl } from '../../routes/context.ts'
 import { createWebsite } from '../../routes/website.ts'
 import { CHEAP } from './auth-site.ts'
@@ -37,7 +37,7 @@ export const testConfig = (data: string, env: Record<string, string> = {}): Conf
 type SetUp = {
   config: Config
   clock: Clock
-  machines: Machines
+  machines: WiredMachines
   version?: string
   /** The switches of demo mode. */
   lab?: LabControl | undefined

@@ -17,7 +17,7 @@ import { refIn } from '../../lib/base/sites.ts'
 import type { Scope } from '../../lib/safety/accounts/auth.ts'
 import type { ProtectionSettings } from '../../lib/safety/dependencies.ts'
 import type { SafetySettings } from '../../lib/safety/settings.ts'
-import type { Machines } from '../../lib/startup/wiring/machines.ts'
+import type { WiredMachines } from '../../lib/startup/wiring/machines.ts'
 import type { ClaudeTarget } from '../../lib/workspaces/agents/types.ts'
 import { alice, firefox } from './cast.ts'
 import type { LocalShell } from './local-shell.ts'
@@ -33,7 +33,7 @@ export type Given = {
   /** Jarvis looks inside guests, if it has SSH. */
   inside?: boolean
   /** They are polled only by `refresh`. */
-  backupServers?: Machines['backupServers']
+  backupServers?: WiredMachines['backupServers']
   lab?: Lab
   /** The token for actions; by default the lab's operate token. */
   operate?: (lab: Lab) => Token
@@ -56,7 +56,7 @@ export type Given = {
   /** Environment variables of the server. */
   env?: Record<string, string>
   /** The network cards of this machine. */
-  networkCards?: Machines['networkCards']
+  networkCards?: WiredMachines['networkCards']
   /** The neighbour table of this machine. */
   neighbours?: string
   /** The configuration has no MAC addresses. */
@@ -244,7 +244,7 @@ const configFor = (folder: string, given: Given): Config => {
 }
 
 /** The simulated cluster, with the tokens, marks and SSH hosts that the test asks for. */
-const machinesOf = (lab: Lab, folder: string, given: Given, packets: string[]): Machines => {
+const machinesOf = (lab: Lab, folder: string, given: Given, packets: string[]): WiredMachines => {
   const { audit, operate, environments, destroy } = lab.tokens
   const { ssh } = given.sshOf ? given.sites![given.sshOf]! : lab
   const ref = (name: string) => refIn(given.sshOf, name)

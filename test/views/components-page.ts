@@ -9,7 +9,7 @@ import {
   stopSwitch,
 } from '../../views/components/button.ts'
 import { check, field } from '../../views/components/field.ts'
-import { glyph, type Icon, icon, type State } from '../../views/components/icons.ts'
+import { glyph, type Icon, icon, type StateSign } from '../../views/components/icons.ts'
 import { graph } from '../../views/components/line-chart.ts'
 import { type NodeMeter, nodeInstrument } from '../../views/components/node-instrument.ts'
 import { panel, says } from '../../views/components/panel.ts'
@@ -209,7 +209,7 @@ const fields = [
 ]
 
 const tiers: TierName[] = ['GREEN', 'YELLOW', 'RED', 'BLACK']
-const glyphs: [State, string][] = [
+const glyphs: [StateSign, string][] = [
   ['well', 'up, well'],
   ['attention', 'needs attention'],
   ['failed', 'down, failed'],

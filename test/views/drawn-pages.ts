@@ -1,7 +1,7 @@
 /** Pages rendered from fixed figures, in a browser and under the security policy of the product. */
 import type { Browser, Page } from 'playwright-core'
 import type { Test } from 'uvu'
-import { type Mode, modes } from '../../views/components/navigation.ts'
+import { type DisplayMode, modes } from '../../views/components/navigation.ts'
 import type { Html } from '../../views/layout.ts'
 import { browserSuite, openChromium } from '../browser/browser.ts'
 import { specimen } from './components-page.ts'
@@ -11,7 +11,7 @@ import { hudPage } from './hud-page.ts'
 import { document, openStage } from './page-server.ts'
 import { createViewer, type Viewer } from './viewer.ts'
 
-export const drawn: Record<string, (mode: Mode) => Html> = {
+export const drawn: Record<string, (mode: DisplayMode) => Html> = {
   hud: hudPage,
   guest: guestPage,
   login: loginPage,

@@ -5,7 +5,7 @@ import { type ButtonKind, button, linkButton } from '../../views/components/butt
 import { field, segments } from '../../views/components/field.ts'
 import { glyph, type Icon, icon } from '../../views/components/icons.ts'
 import { type Graph, graph } from '../../views/components/line-chart.ts'
-import { loginScreen, type Mode, modeSwitch } from '../../views/components/navigation.ts'
+import { type DisplayMode, loginScreen, modeSwitch } from '../../views/components/navigation.ts'
 import { figure } from '../../views/components/number-with-unit.ts'
 import { panel } from '../../views/components/panel.ts'
 import type { Html } from '../../views/layout.ts'
@@ -105,7 +105,7 @@ ${panel({
 ${panel({ ...fresh, id: 'advice', title: 'Jarvis says', action: html``, body: html`<p class="prose">It more than doubled in seven hours and met its limit, much as it did on 6 November. I would give it 5 GiB, or look at the add-on that likes memory so much.</p><div class="steps">${button({ text: 'Give it 5 GiB', after: tierBadge('YELLOW') })}${linkButton({ text: 'Show the evidence', href: '#evidence' })}</div>` })}</div>
 </div></main>`
 
-export const loginPage = (mode: Mode): Html =>
+export const loginPage = (mode: DisplayMode): Html =>
   html`${loginScreen({
     cluster: 'HomeCluster',
     time: '14:32',

@@ -2,7 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
-import { type Besides, sentenceOf } from '../../views/cluster/headline.ts'
+import { type HeadlineContext, sentenceOf } from '../../views/cluster/headline.ts'
 import { NOON } from '../support/clock.ts'
 import { presentIn } from '../support/incidents.ts'
 import * as cast from '../support/snapshots.ts'
@@ -27,7 +27,7 @@ const quiet = (
   }
   return { ...clean, ...more(clean) }
 }
-const say = (snapshot: ClusterSnapshot, more: Partial<Besides> = {}) =>
+const say = (snapshot: ClusterSnapshot, more: Partial<HeadlineContext> = {}) =>
   sentenceOf(snapshot, { now: NOON, timeZone: 'UTC', problems: presentIn(snapshot), ...more })
 
 type Case = [what: string, snapshot: ClusterSnapshot, first: string, rest: string, tone: string]

@@ -2,9 +2,16 @@
 import { html } from 'hono/html'
 import { tag, tierBadge } from '../../views/components/badge.ts'
 import { iconButton, stopSwitch } from '../../views/components/button.ts'
-import { glyph, type Icon, icon, type State } from '../../views/components/icons.ts'
+import { glyph, type Icon, icon, type StateSign } from '../../views/components/icons.ts'
 import { meter, shares } from '../../views/components/meter.ts'
-import { bar, footBar, hud, live, type Place, votes } from '../../views/components/navigation.ts'
+import {
+  bar,
+  footBar,
+  hud,
+  live,
+  type NavigationLink,
+  votes,
+} from '../../views/components/navigation.ts'
 import { nodeInstrument } from '../../views/components/node-instrument.ts'
 import { figure } from '../../views/components/number-with-unit.ts'
 import { panel } from '../../views/components/panel.ts'
@@ -12,7 +19,7 @@ import { type Points, sparkline } from '../../views/components/sparkline.ts'
 import type { Html } from '../../views/layout.ts'
 import { NOW, wave, withGap, withPeak } from './figures.ts'
 
-const places = (here: string): Place[] =>
+const places = (here: string): NavigationLink[] =>
   ['HUD', 'Guests', 'Incidents', 'Approvals', 'Environments', 'Terminals', 'Power', 'Costs'].map(
     (text) => ({
       text,
@@ -22,7 +29,7 @@ const places = (here: string): Place[] =>
     }),
   )
 
-const thumb: Place[] = [
+const thumb: NavigationLink[] = [
   { text: 'HUD', href: '#hud', icon: 'grid', here: true },
   { text: 'Guests', href: '#guests', icon: 'rack' },
   { text: 'Jarvis', href: '#jarvis', icon: 'speech', waits: 1 },
@@ -247,7 +254,7 @@ const storagePanel = panel({
   )}</tbody></table>`,
 })
 
-const taskFigures: [State, string, string, string, string][] = [
+const taskFigures: [StateSign, string, string, string, string][] = [
   ['working', 'Backup', '302 adguard', 'backup', ''],
   ['proven', 'Start', '303 homeassistant', 'runbook', '4 s'],
   ['proven', 'Backup', '103 management', 'schedule', '6:12'],
@@ -289,7 +296,7 @@ const jarvisPanel = panel({
 })
 
 type Line = [time: string, sign: Html, text: string, who: string]
-const sign = (state: State) => glyph(state)
+const sign = (state: StateSign) => glyph(state)
 const pic = (name: Icon) => icon(name)
 const feed: Line[] = [
   ['14:31:40', pic('hand'), 'Approval asked: delete guest 100', 'Jarvis'],

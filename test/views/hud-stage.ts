@@ -4,7 +4,7 @@ import { serve } from '@hono/node-server'
 import type { Browser, Page } from 'playwright-core'
 import type { Test } from 'uvu'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
-import type { Mode } from '../../views/components/navigation.ts'
+import type { DisplayMode } from '../../views/components/navigation.ts'
 import { browserSuite, openChromium } from '../browser/browser.ts'
 import { openSite, type Site } from '../support/site.ts'
 import * as cast from '../support/snapshots.ts'
@@ -84,7 +84,7 @@ type Options = NonNullable<Parameters<Browser['newPage']>[0]>
 export const opened = async (
   { view, site, url }: Stage,
   snapshot: ClusterSnapshot,
-  mode: Mode,
+  mode: DisplayMode,
   options: Options,
   look: (page: Page) => Promise<void>,
 ) => {

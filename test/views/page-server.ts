@@ -8,7 +8,7 @@ import type { AddressInfo } from 'node:net'
 import { extname, join } from 'node:path'
 import { html } from 'hono/html'
 import { sprite } from '../../views/components/icons.ts'
-import type { Mode } from '../../views/components/navigation.ts'
+import type { DisplayMode } from '../../views/components/navigation.ts'
 import { fonts, hudSheets, joined } from '../../views/components/stylesheets.ts'
 import type { Html } from '../../views/layout.ts'
 
@@ -19,7 +19,7 @@ const POLICY =
 const scripts = ['page.js', 'components.js', 'alpine.js']
 const alpine = join(root, 'node_modules/@alpinejs/csp/dist/cdn.min.js')
 
-export type Scene = { title: string; body: Html; mode?: Mode | undefined; now: number }
+export type Scene = { title: string; body: Html; mode?: DisplayMode | undefined; now: number }
 
 export const document = ({ title, body, mode, now }: Scene): Html => html`<!doctype html>
 <html lang="en"${mode ? html` data-mode="${mode}"` : ''} data-now="${now}">

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { parse as parseScript } from 'acorn'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { wallPanels as panels, type WallPanel } from '../../lib/base/urls.ts'
+import { wallPanels as panels, type WallPanelName } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { DEFAULTS } from '../../lib/incidents/thresholds.ts'
@@ -24,7 +24,11 @@ const extra: PanelData = { now: NOON, timeZone: 'UTC', events: [], thresholds: (
 const root = join(import.meta.dirname ?? '.', '..', '..')
 const file = (name: string) => readFileSync(join(root, 'static', name), 'utf8')
 
-const pageOf = (snapshot: ClusterSnapshot, more: Partial<PanelData> = {}, panel?: WallPanel) => {
+const pageOf = (
+  snapshot: ClusterSnapshot,
+  more: Partial<PanelData> = {},
+  panel?: WallPanelName,
+) => {
   const all = { ...extra, problems: presentIn(snapshot), ...more }
   const moment = wallMoment(snapshot, all, '1')
   const body = panel

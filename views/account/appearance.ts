@@ -2,13 +2,13 @@
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
 import { button } from '../components/button.ts'
-import type { Choice } from '../components/field.ts'
-import { type Mode, modes } from '../components/navigation.ts'
+import type { FieldChoice } from '../components/field.ts'
+import { type DisplayMode, modes } from '../components/navigation.ts'
 import type { Html } from '../layout.ts'
 import { block } from './block.ts'
 
 export type Appearance = {
-  mode: Mode
+  mode: DisplayMode
   dense: boolean
   /** Single keys as shortcuts. */
   keys: boolean
@@ -16,13 +16,13 @@ export type Appearance = {
   address?: string | undefined
 }
 
-const words: Record<Mode, string> = {
+const words: Record<DisplayMode, string> = {
   hud: 'Dark',
   calm: 'Light',
   contrast: 'High contrast',
 }
 
-const addressChoices: Choice[] = [
+const addressChoices: FieldChoice[] = [
   { value: 'sir', text: 'sir' },
   { value: "ma'am", text: 'ma’am' },
   { value: 'name', text: 'by my name' },
@@ -75,7 +75,7 @@ ${choices('address', 'Address me as', addressChoices, a.address)}
 }</div>
 </div>`
 
-const choices = (name: string, label: string, all: readonly Choice[], chosen: string) =>
+const choices = (name: string, label: string, all: readonly FieldChoice[], chosen: string) =>
   html`<fieldset><legend>${label}</legend>${all.map(
     ({ value, text }) =>
       html`<label class="check" for="${name}-${value.replace(/\W/g, '')}"><input type="radio" id="${name}-${value.replace(/\W/g, '')}"

@@ -2,9 +2,9 @@
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
 import { button } from '../components/button.ts'
-import { faultLine, type Hour, type LoginBody, loginCard } from './login.ts'
+import { faultLine, type LoginBody, type LoginClock, loginCard } from './login.ts'
 
-export type WelcomePage = Hour & {
+export type WelcomePage = LoginClock & {
   code: string
   name?: string | undefined
   fault?: string | undefined

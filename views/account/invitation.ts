@@ -4,9 +4,9 @@ import { paths } from '../../lib/base/urls.ts'
 import { button } from '../components/button.ts'
 import { shown } from '../components/safe-text.ts'
 import { newAccountFields } from './first-account.ts'
-import { faultLine, type Hour, type LoginBody, loginCard } from './login.ts'
+import { faultLine, type LoginBody, type LoginClock, loginCard } from './login.ts'
 
-export type InvitationPage = Hour & {
+export type InvitationPage = LoginClock & {
   code: string
   /** Undefined if the link is not valid any more. */
   invitation: { role: string; by: string } | undefined

@@ -11,13 +11,13 @@ import type { Html } from '../layout.ts'
 import { passkeyForm } from './factors/passkey-form.ts'
 
 /** The time that the log-in page shows. */
-export type Hour = {
+export type LoginClock = {
   /** `14:32`, and the minute of the day. */
   time: string
   minute: number
 }
 
-export type LoginPage = Hour & {
+export type LoginPage = LoginClock & {
   /** `Good evening`. */
   /** With a single account only the password is needed. */
   needsName: boolean
@@ -50,7 +50,7 @@ export const loginPage = (m: LoginPage): LoginBody => ({
 type Words = { greeting: string; form: Html; note: Html | string }
 
 /** Shows the product's name: the cluster's name is private before the log-in. */
-export const loginCard = ({ time, minute }: Hour, words: Words): Html =>
+export const loginCard = ({ time, minute }: LoginClock, words: Words): Html =>
   loginScreen({ cluster: 'JARVIS', time, minute, ...words })
 
 const nobodyYet = (): Words => ({

@@ -20,11 +20,11 @@ export type SessionRow = {
   isThis: boolean
 }
 
-export type Tab = 'profile' | 'tokens' | 'wall-keys' | 'appearance'
+export type SettingsTab = 'profile' | 'tokens' | 'wall-keys' | 'appearance'
 export type Section = 'password' | 'sessions' | 'tokens' | 'wall-keys' | 'appearance'
 
 export type SettingsPage = {
-  tab: Tab
+  tab: SettingsTab
   now: number
   timeZone: string
   /** Undefined for an admin token, which has no password. */

@@ -10,12 +10,12 @@ import { block, ending, faultOf, moment, ownPasswordField } from './block.ts'
 import { type SettingsPart, settingsPart } from './parts.ts'
 import { type UnconfirmedLine, unconfirmedWords } from './unconfirmed.ts'
 
-export type Role = 'view' | 'operate' | 'admin'
+export type AccountRole = 'view' | 'operate' | 'admin'
 
 export type UserRow = {
   id: number
   name: string
-  role: Role
+  role: AccountRole
   /** Milliseconds since 1970, as all times here. */
   createdAt: number
   madeBy: string | null
@@ -26,7 +26,7 @@ export type UserRow = {
 
 export type InvitationRow = {
   id: string
-  role: Role
+  role: AccountRole
   madeBy: string
   madeAt: number
   expiresAt: number
@@ -41,12 +41,12 @@ export type UsersPage = {
   unconfirmed: UnconfirmedLine[]
   invitations: InvitationRow[]
   /** A new link, shown only once. */
-  fresh?: { role: Role; url: string; expiresAt: number } | undefined
+  fresh?: { role: AccountRole; url: string; expiresAt: number } | undefined
   fault?: { form: string; text: string } | undefined
   done?: string | undefined
 }
 
-export const roleWords: Record<Role, string> = {
+export const roleWords: Record<AccountRole, string> = {
   view: 'view: reads the cluster, without logins, tokens and commands',
   operate: 'operate: also acts and approves what can be undone',
   admin: 'admin: everything, also settings, terminals and users',
@@ -122,7 +122,7 @@ ${ownPasswordField(`password-${u.id}`, viewer)}
 </form></details>`
 }
 
-const roleField = (id: string, chosen: Role): Html =>
+const roleField = (id: string, chosen: AccountRole): Html =>
   html`<div class="field"><label for="${id}">Role</label><select id="${id}" name="role">${Object.entries(
     roleWords,
   ).map(

@@ -2,13 +2,14 @@
 import { html } from 'hono/html'
 import { count, dateTime } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Message } from '../../lib/incidents/alerts/types.ts'
-import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
+import type { AlertMessage } from '../../lib/incidents/alerts/types.ts'
+import type { Incident, IncidentLogEntry } from '../../lib/incidents/store.ts'
 import { shown } from '../components/safe-text.ts'
 import { rowText, timelineOf } from '../incidents/story.ts'
 import type { Html } from '../layout.ts'
 import {
   type MailPlace,
+  type MailTone,
   MONO,
   mailButton,
   mailCell,
@@ -16,16 +17,15 @@ import {
   mailHeading,
   mailLead,
   mailTable,
-  type Tone,
   tones,
   WHY,
 } from './mail.ts'
 
 export type IncidentMail = {
-  message: Pick<Message, 'topic' | 'subject' | 'text' | 'url' | 'stopUrl' | 'isClosed'>
+  message: Pick<AlertMessage, 'topic' | 'subject' | 'text' | 'url' | 'stopUrl' | 'isClosed'>
   incident: Incident
   /** The oldest first. */
-  entries: readonly LogEntry[]
+  entries: readonly IncidentLogEntry[]
   /** Other incidents of this kind on the object within `RECENT_DAYS`. */
   repeats?: number
   place: MailPlace
@@ -84,11 +84,11 @@ const WHY_OPEN = {
 /** Well, wrong, being repaired, well again: the widths are fixed, the times are true. */
 const phases = (
   { seenSince, endedAt = seenSince }: Incident,
-  entries: readonly LogEntry[],
+  entries: readonly IncidentLogEntry[],
   time: (at: number) => string,
 ): Html => {
   const repair = entries.find((e) => e.what === 'action' && e.at > seenSince && e.at < endedAt)
-  const parts: [words: string, at: number | undefined, colour: string, tone?: Tone][] = [
+  const parts: [words: string, at: number | undefined, colour: string, tone?: MailTone][] = [
     ['OK', undefined, '#33839f'],
     ['Detected', seenSince, tones.crit, 'crit'],
     ...(repair ? [['Repairing', repair.at, '#8fa3b0'] as [string, number, string]] : []),

@@ -4,7 +4,7 @@
  */
 import { html, raw } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
-import type { Message } from '../../lib/incidents/alerts/types.ts'
+import type { AlertMessage } from '../../lib/incidents/alerts/types.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 
@@ -17,7 +17,7 @@ const LINE = '#d5dde2'
 export const RULE = `1px solid ${LINE}`
 const LINK = '#00658f'
 export const tones = { info: LINK, warn: '#8a5300', crit: '#b3261e', good: '#17703f' } as const
-export type Tone = keyof typeof tones
+export type MailTone = keyof typeof tones
 
 const FONT = "font-family:-apple-system,'Segoe UI',Roboto,Helvetica,Arial,sans-serif"
 export const MONO = 'font-family:ui-monospace,Menlo,Consolas,monospace;font-size:14px'
@@ -28,7 +28,7 @@ const DARK = `@media (prefers-color-scheme:dark){
 .warn{color:#f0b35a!important}.crit{color:#ff8a80!important}.good{color:#6fd39b!important}}`
 
 export type MailFrame = {
-  tone: Tone
+  tone: MailTone
   /** The most important sentence. */
   first: string
   place?: MailPlace | undefined
@@ -70,7 +70,7 @@ export const mailCell = (
     style = '',
     tone,
     align = 'left',
-  }: { style?: string; tone?: Tone | 'quiet'; align?: string } = {},
+  }: { style?: string; tone?: MailTone | 'quiet'; align?: string } = {},
 ): Html => {
   const colour = tone === undefined ? '' : `color:${tone === 'quiet' ? QUIET : tones[tone]};`
   return html`<td class="line ${tone ?? ''}" align="${align}" valign="top" style="border-top:1px solid ${LINE};padding:9px 10px 9px 0;${colour}${style}">${content}</td>`
@@ -96,7 +96,7 @@ export const WHY = 'You get this because a channel in Settings, Alerts, sends it
 
 /** A message that has no form of its own. */
 export const messageMail = (
-  { subject, text, url, severity, topic, stopUrl, isClosed }: Message,
+  { subject, text, url, severity, topic, stopUrl, isClosed }: AlertMessage,
   place?: MailPlace,
 ): string =>
   mailFrame(

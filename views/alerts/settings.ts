@@ -6,7 +6,7 @@ import { paths } from '../../lib/base/urls.ts'
 import type { Channel } from '../../lib/incidents/alerts/channel-store.ts'
 import type { Alert } from '../../lib/incidents/alerts/outbox.ts'
 import type { QuietHours } from '../../lib/incidents/alerts/quiet-hours.ts'
-import type { ChannelField, ChannelType, Topic } from '../../lib/incidents/alerts/types.ts'
+import type { AlertTopic, ChannelField, ChannelType } from '../../lib/incidents/alerts/types.ts'
 import { block, faultOf, moment } from '../account/block.ts'
 import { type SettingsPart, settingsPart } from '../account/parts.ts'
 import { button } from '../components/button.ts'
@@ -41,7 +41,7 @@ export type AlertsPage = {
   typed?: Readonly<Record<string, string | undefined>> | undefined
 }
 
-const topicWords: Record<Topic, string> = {
+const topicWords: Record<AlertTopic, string> = {
   critical: 'Critical: something is down, or a repair gave up',
   failure: 'Failures: a backup, task or service failed',
   warning: 'All warnings: failures, storage filling up, high load',
@@ -53,7 +53,7 @@ const topicWords: Record<Topic, string> = {
   projects: 'Projects that are new, gone or no longer backed up',
 }
 
-const topics = Object.keys(topicWords) as Topic[]
+const topics = Object.keys(topicWords) as AlertTopic[]
 
 /** `2 channels are set up, but delivery fails for hook.` */
 const sentenceOf = ({ channels }: AlertsPage): string => {

@@ -2,7 +2,7 @@
 import { html } from 'hono/html'
 import { capitalised, count } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { JudgedApplication, State } from '../../lib/cluster/applications/types.ts'
+import type { ApplicationState, JudgedApplication } from '../../lib/cluster/applications/types.ts'
 import { uptimeText } from '../checks/uptime.ts'
 import type { PageBody } from '../cluster/page-header.ts'
 import { whenOf } from '../cluster/time-range.ts'
@@ -10,15 +10,21 @@ import { button, linkButton } from '../components/button.ts'
 import { glyph } from '../components/icons.ts'
 import { panel } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
-import { incidentLead, type Lead, tellProblem } from '../incidents/lead.ts'
+import { type IncidentLead, incidentLead, tellProblem } from '../incidents/lead.ts'
 import { type LeaveAlone, leaveAlone, leftAloneNotes } from '../incidents/leave-alone.ts'
 import type { Html } from '../layout.ts'
 import { APP_ASSETS, openButton } from './apps.ts'
 import { type Availability, availabilityBars, SHOWN_DAYS } from './availability.ts'
-import { type Entry, historyPanel } from './history.ts'
+import { type HistoryEntry, historyPanel } from './history.ts'
 import { appIcon } from './icons.ts'
 import { LOG_ASSETS, logPanel } from './log.ts'
-import { describeCheck, filesPanel, type Parts, partRows, partsPanel } from './parts.ts'
+import {
+  type ApplicationPartsView,
+  describeCheck,
+  filesPanel,
+  partRows,
+  partsPanel,
+} from './parts.ts'
 import { type Assurance, protectionPanel } from './protection.ts'
 import { type SettingsForms, settingsForms } from './settings.ts'
 import { linkHome, nameHome, SIGNS } from './tiles.ts'
@@ -26,16 +32,16 @@ import { type AppUpdates, updateLines, updatePanels } from './update.ts'
 import { usageFigures, usagePairs } from './usage.ts'
 
 /** The part of the page that follows the state of the application. */
-export type AppState = Parts & {
+export type AppState = ApplicationPartsView & {
   now: number
   timeZone: string
-  state: State
+  state: ApplicationState
   address: string | undefined
   /** A terminal or the console of its machine, for those who may open one. `opens` is the target of a new terminal. */
   shell: { text: string; href: string; opens?: string | undefined } | undefined
   /** The job that is starting or restarting it. */
   restart: number | undefined
-  leads: readonly Lead[]
+  leads: readonly IncidentLead[]
   leftAlone: LeaveAlone
 }
 
@@ -46,7 +52,7 @@ export type AppPage = AppState & {
   updates: AppUpdates | undefined
   files: readonly string[]
   editor: ((path: string) => string) | undefined
-  history: readonly Entry[]
+  history: readonly HistoryEntry[]
   mayAct: boolean
   /** Only an admin gets these forms. */
   settings: SettingsForms | undefined

@@ -8,7 +8,7 @@ import { glyph } from '../components/icons.ts'
 import { says } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
 import { columns } from '../components/text-table.ts'
-import { incidentLead, LEAD_ASSETS, type Lead } from '../incidents/lead.ts'
+import { type IncidentLead, incidentLead, LEAD_ASSETS } from '../incidents/lead.ts'
 import type { Html } from '../layout.ts'
 import { pager, searchForm } from '../panels/guests-search.ts'
 import type { GuestQuery } from '../panels/types.ts'
@@ -33,7 +33,7 @@ export type AppList = {
   found: number
   hidden: number
   updates: number
-  leads: readonly Lead[]
+  leads: readonly IncidentLead[]
   query: GuestQuery
   hasSsh: boolean
   /** It is 0 for those who may not add checks. */

@@ -1,6 +1,6 @@
 /** How much of the last 30 days an application was up, by its checks. */
 import { days } from '../../lib/base/clock.ts'
-import type { Hour } from '../../lib/cluster/checks/types.ts'
+import type { CheckHour } from '../../lib/cluster/checks/types.ts'
 import { lettersOf, spansOf, uptimeBars, uptimeOf, uptimeText } from '../checks/uptime.ts'
 import type { Html } from '../layout.ts'
 
@@ -11,7 +11,7 @@ export type Availability = { share: number | undefined; letters: string }
 
 /** Takes the history of each check. On each day, the check that was down longest counts. */
 export const measureAvailability = (
-  histories: readonly (readonly Hour[])[],
+  histories: readonly (readonly CheckHour[])[],
   now: number,
 ): Availability => {
   const spans = histories.map((hours) => spansOf(hours, now, days(1), SHOWN_DAYS))

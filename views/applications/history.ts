@@ -7,9 +7,9 @@ import { describeRecovery } from '../../lib/base/sentences/incidents.ts'
 import { headlineOf } from '../../lib/base/sentences/problem.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Change } from '../../lib/cluster/changes/types.ts'
-import type { Outage } from '../../lib/cluster/checks/types.ts'
+import type { CheckOutage } from '../../lib/cluster/checks/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
-import type { Origin } from '../../lib/jobs/trials/origin.ts'
+import type { TrialOrigin } from '../../lib/jobs/trials/origin.ts'
 import type { Action } from '../../lib/tools/action-store.ts'
 import { storedPanel } from '../checks/form.ts'
 import { whenOf } from '../cluster/time-range.ts'
@@ -19,23 +19,23 @@ import { shown } from '../components/safe-text.ts'
 import { linesOf } from '../incidents/changes.ts'
 import type { Html } from '../layout.ts'
 
-export type Past = {
+export type ApplicationPast = {
   /** Its stops, starts and restarts, each with the job that it has started. */
   actions: readonly { action: Action; job: Job | undefined }[]
   incidents: readonly Incident[]
   /** These outages of its checks have had no incident. */
-  outages: readonly (Outage & { check: string })[]
-  changes: readonly (Change & { origin?: Origin | undefined })[]
+  outages: readonly (CheckOutage & { check: string })[]
+  changes: readonly (Change & { origin?: TrialOrigin | undefined })[]
   /** The page that lists all changes of its machine. */
   record: string
 }
 
 /** `at` in ms. */
-export type Entry = { at: number; text: string; href: string }
+export type HistoryEntry = { at: number; text: string; href: string }
 
 const MOST_ENTRIES = 12
 
-const describeIncident = (incident: Incident): Entry => {
+const describeIncident = (incident: Incident): HistoryEntry => {
   const how = incident.end ? describeRecovery(incident, incident.end).how : ''
   const headline = withStop(headlineOf(incident))
   return {
@@ -45,7 +45,12 @@ const describeIncident = (incident: Incident): Entry => {
   }
 }
 
-const describeOutage = ({ from, until = from, reason, check }: Past['outages'][number]): Entry => ({
+const describeOutage = ({
+  from,
+  until = from,
+  reason,
+  check,
+}: ApplicationPast['outages'][number]): HistoryEntry => ({
   at: from,
   text: `Its check failed for ${duration((until - from) / 1000)}: ${shown(reason)}.`,
   href: paths.check(check),
@@ -59,7 +64,7 @@ const OUTCOMES = {
   cancelled: 'stopped',
 } as const
 
-const describeAction = ({ action, job }: Past['actions'][number]): Entry => {
+const describeAction = ({ action, job }: ApplicationPast['actions'][number]): HistoryEntry => {
   const { who, effect, state, isInDoubt, startedAt } = action
   const own = isInDoubt || (action.job && state === 'done') ? 'tried' : state
   return {
@@ -69,13 +74,16 @@ const describeAction = ({ action, job }: Past['actions'][number]): Entry => {
   }
 }
 
-const BY_JARVIS: Record<Origin['is'], string> = {
+const BY_JARVIS: Record<TrialOrigin['is'], string> = {
   edit: 'An edit through Jarvis changed',
   revert: 'Jarvis reverted',
   undo: 'Jarvis put back',
 }
 
-const describeChange = (change: Past['changes'][number], record: string): Entry => {
+const describeChange = (
+  change: ApplicationPast['changes'][number],
+  record: string,
+): HistoryEntry => {
   const { origin, kind, latest } = change
   const what = origin
     ? BY_JARVIS[origin.is]
@@ -94,7 +102,13 @@ const describeChange = (change: Past['changes'][number], record: string): Entry 
 }
 
 /** The newest comes first. */
-export const listEntries = ({ actions, incidents, outages, changes, record }: Past): Entry[] =>
+export const listEntries = ({
+  actions,
+  incidents,
+  outages,
+  changes,
+  record,
+}: ApplicationPast): HistoryEntry[] =>
   [
     ...actions.map(describeAction),
     ...incidents.map(describeIncident),
@@ -104,7 +118,7 @@ export const listEntries = ({ actions, incidents, outages, changes, record }: Pa
     .sort((a, b) => b.at - a.at)
     .slice(0, MOST_ENTRIES)
 
-export const historyPanel = (entries: readonly Entry[], moment: Moment): Html => {
+export const historyPanel = (entries: readonly HistoryEntry[], moment: Moment): Html => {
   const rows = entries.map(
     ({ at, text, href }) =>
       html`<li><time datetime="${iso(at)}">${whenOf(at, moment)}</time><p><a href="${href}">${text}</a></p></li>`,

@@ -3,7 +3,7 @@ import { html } from 'hono/html'
 import { dateTime } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { LogAnswer } from '../../lib/cluster/applications/logs/logs.ts'
-import type { LogEntry, LogFilter } from '../../lib/cluster/applications/logs/types.ts'
+import type { AppLogEntry, LogFilter } from '../../lib/cluster/applications/logs/types.ts'
 import type { JudgedApplication } from '../../lib/cluster/applications/types.ts'
 import { nothing } from '../cluster/loaded.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
@@ -11,7 +11,7 @@ import { panel } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 
-export type LogView = {
+export type ApplicationLogView = {
   application: JudgedApplication
   filter: LogFilter
   answer: LogAnswer
@@ -53,7 +53,7 @@ const createTimeFormat = (timeZone: string): ((at: number) => string) => {
   }
 }
 
-const renderLines = ({ application, answer, timeZone, now }: LogView): Html[] => {
+const renderLines = ({ application, answer, timeZone, now }: ApplicationLogView): Html[] => {
   const names = shortenNames(application)
   const format = createTimeFormat(timeZone)
   const today = format(now).slice(0, 10)
@@ -64,7 +64,7 @@ const renderLines = ({ application, answer, timeZone, now }: LogView): Html[] =>
 }
 
 /** The script takes the notes and the new lines out of this element. */
-export const logLines = (view: LogView): Html => {
+export const logLines = (view: ApplicationLogView): Html => {
   const { answer, filter } = view
   const empty = filter.search || filter.errorsOnly ? 'No recent line matches.' : 'The log is empty.'
   const syslog = answer.syslog && html` <a href="${answer.syslog}">Open the syslog of the guest</a>`
@@ -100,7 +100,7 @@ export const logPanel = (application: JudgedApplication, mayRead: boolean, now: 
   return livePanel(application, {}, link, now)
 }
 
-export const logPage = (view: LogView): PageBody => {
+export const logPage = (view: ApplicationLogView): PageBody => {
   const { application, filter, now } = view
   const name = shown(application.name)
   const title = `Log of ${name}`
@@ -117,7 +117,7 @@ export const logPage = (view: LogView): PageBody => {
 }
 
 /** Returns one row for each entry, each with its line break. */
-export const logText = (entries: readonly LogEntry[], timeZone: string): string => {
+export const logText = (entries: readonly AppLogEntry[], timeZone: string): string => {
   const format = createTimeFormat(timeZone)
   return entries
     .map(({ at, part, text, gap }) =>

@@ -2,21 +2,25 @@
 import { html } from 'hono/html'
 import { bytes, count } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { JudgedApplication, Part, PartState } from '../../lib/cluster/applications/types.ts'
-import type { Proposal } from '../../lib/cluster/checks/proposals.ts'
+import type {
+  ApplicationPart,
+  JudgedApplication,
+  PartState,
+} from '../../lib/cluster/applications/types.ts'
+import type { CheckProposal } from '../../lib/cluster/checks/proposals.ts'
 import type { GuestContainer } from '../../lib/cluster/inside/types.ts'
 import { storedPanel } from '../checks/form.ts'
 import { proposalsForm } from '../checks/proposals.ts'
 import { type JudgedCheck, signs, statusText } from '../checks/state.ts'
 import { containerWords } from '../cluster/guest-inside.ts'
 import { button, linkButton } from '../components/button.ts'
-import { glyph, type State } from '../components/icons.ts'
+import { glyph, type StateSign } from '../components/icons.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import { SIGNS } from './tiles.ts'
 import type { AppUsage } from './usage.ts'
 
-export type Parts = {
+export type ApplicationPartsView = {
   application: JudgedApplication
   checks: readonly JudgedCheck[]
   needs: readonly JudgedApplication[]
@@ -26,10 +30,10 @@ export type Parts = {
   /** Its units and containers can be restarted now. */
   canAct: boolean
   /** Only an admin gets these. */
-  proposals: readonly Proposal[] | undefined
+  proposals: readonly CheckProposal[] | undefined
 }
 
-const PART_SIGNS: Record<PartState, State> = {
+const PART_SIGNS: Record<PartState, StateSign> = {
   up: 'well',
   down: 'failed',
   stopped: 'off',
@@ -38,8 +42,8 @@ const PART_SIGNS: Record<PartState, State> = {
 }
 
 const drawService = (
-  { kind, name, state }: Part,
-  { application, usage, containers, canAct }: Parts,
+  { kind, name, state }: ApplicationPart,
+  { application, usage, containers, canAct }: ApplicationPartsView,
 ): Html => {
   const text = state === 'stopped' ? 'Start' : 'Restart'
   const press = button({
@@ -72,13 +76,13 @@ export const describeCheck = (one: JudgedCheck): string => {
 const drawCheck = (one: JudgedCheck): Html =>
   html`<li>${glyph(signs[one.is])}<p>${describeCheck(one)}</p><a href="${paths.check(one.check.name)}" aria-label="View the check ${shown(one.check.name)}">View</a></li>`
 
-export const partRows = (m: Parts): Html => {
+export const partRows = (m: ApplicationPartsView): Html => {
   const services = m.application.parts.filter(({ kind }) => kind !== 'check')
   const unchecked = html`<li>${glyph('unknown')}<p>It has no check, so Jarvis sees only whether it runs.</p></li>`
   return html`${services.map((one) => drawService(one, m))}${m.needs.map(drawNeed)}${m.checks.length > 0 ? m.checks.map(drawCheck) : unchecked}`
 }
 
-export const partsPanel = (m: Parts): Html => {
+export const partsPanel = (m: ApplicationPartsView): Html => {
   const { proposals, application } = m
   const form = proposals?.length
     ? html`<details><summary>Jarvis proposes ${count(proposals.length, 'check')}</summary>${proposalsForm(proposals, paths.app(application.id))}</details>`

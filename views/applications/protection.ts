@@ -1,7 +1,7 @@
 /** "If it breaks": what Jarvis could put back, and what no backup covers. */
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
-import type { WayBack } from '../../lib/cluster/applications/json.ts'
+import type { WayBackJson } from '../../lib/cluster/applications/json.ts'
 import type { Restorable } from '../../lib/cluster/backups/restorable.ts'
 import { storedPanel } from '../checks/form.ts'
 import { whenOf } from '../cluster/time-range.ts'
@@ -10,11 +10,11 @@ import type { Moment } from '../components/panel-state.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 
-export type Protection = {
+export type ProtectionView = {
   /** `ref` is that of the guest or node. */
   ref: string
   isOnNode: boolean
-  waysBack: readonly WayBack[]
+  waysBack: readonly WayBackJson[]
   /** Jarvis has surveyed its units or containers. */
   isSurveyed: boolean
   /** The owner has agreed to copies of files, and to kept versions. */
@@ -30,10 +30,10 @@ export type Protection = {
 
 export type Assurance = { isGood: boolean; text: string; href?: string | undefined }
 
-const describeWay = ({ kind, version, at }: WayBack, moment: Moment): string | undefined => {
+const describeWay = ({ kind, version, at }: WayBackJson, moment: Moment): string | undefined => {
   const which = version ? `Version ${shown(version)}` : 'The version that works'
   const when = at ? whenOf(Date.parse(at), moment) : ''
-  const sentences: Partial<Record<WayBack['kind'], string>> = {
+  const sentences: Partial<Record<WayBackJson['kind'], string>> = {
     'file-copies': 'Its configuration can be put back.',
     'kept-version': `${which} is kept.`,
     'supervisor-download': `${which} can be installed again.`,
@@ -50,10 +50,10 @@ const listGaps = ({
   keepsCopies,
   keepsVersions,
   ref,
-}: Protection): Assurance[] => {
+}: ProtectionView): Assurance[] => {
   if (!isSurveyed)
     return [{ isGood: false, text: 'Jarvis has not seen its files, so it cannot put them back.' }]
-  const has = (...kinds: WayBack['kind'][]): boolean =>
+  const has = (...kinds: WayBackJson['kind'][]): boolean =>
     waysBack.some(({ kind }) => kinds.includes(kind))
   const gaps: Assurance[] = []
   if (!has('file-copies')) {
@@ -69,7 +69,7 @@ const listGaps = ({
   return gaps
 }
 
-const describeBackup = ({ backup, isOnNode, isVital, ref }: Protection): Assurance[] => {
+const describeBackup = ({ backup, isOnNode, isVital, ref }: ProtectionView): Assurance[] => {
   if (isOnNode)
     return [{ isGood: false, text: 'It runs on a node, and Proxmox backs up only guests.' }]
   if (!backup) return []
@@ -86,7 +86,7 @@ const describeBackup = ({ backup, isOnNode, isVital, ref }: Protection): Assuran
   return isVital && backup.from ? [own, byHand] : [own]
 }
 
-export const listAssurances = (m: Protection, moment: Moment): Assurance[] => [
+export const listAssurances = (m: ProtectionView, moment: Moment): Assurance[] => [
   ...m.waysBack
     .flatMap((way) => describeWay(way, moment) ?? [])
     .map((text) => ({ isGood: true, text })),

@@ -3,7 +3,7 @@ import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
 import type { JudgedApplication } from '../../lib/cluster/applications/types.ts'
 import { button } from '../components/button.ts'
-import { type Choice, check, field } from '../components/field.ts'
+import { check, type FieldChoice, field } from '../components/field.ts'
 import { glyph } from '../components/icons.ts'
 import { fold } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
@@ -21,7 +21,7 @@ const chooseForm = (
   id: string,
   verb: 'join' | 'split',
   label: string,
-  choices: readonly Choice[],
+  choices: readonly FieldChoice[],
 ): Html | '' => {
   if (choices.length === 0) return ''
   const [name, text] = verb === 'join' ? ['other', 'Join'] : ['part', 'Split off']

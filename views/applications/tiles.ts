@@ -3,28 +3,28 @@ import { html } from 'hono/html'
 import { parseKey } from '../../lib/base/keys.ts'
 import { refIn } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { JudgedApplication, State } from '../../lib/cluster/applications/types.ts'
+import type { ApplicationState, JudgedApplication } from '../../lib/cluster/applications/types.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
-import type { State as Sign } from '../components/icons.ts'
+import type { StateSign as Sign } from '../components/icons.ts'
 import { shown } from '../components/safe-text.ts'
-import { isDown, isShown, listAllReadings, type Reading } from '../jarvis/readings.ts'
+import { isDown, isShown, listAllReadings, type RingReading } from '../jarvis/readings.ts'
 import type { Html } from '../layout.ts'
 import type { PanelData } from '../panels/types.ts'
 
 /** A ping or push check belongs to no application, and has a tile of its own. */
-export type Tile = Pick<Reading, 'guest' | 'node'> & {
+export type Tile = Pick<RingReading, 'guest' | 'node'> & {
   application: JudgedApplication | undefined
   incident: number | undefined
   name: string
   foundName?: string | undefined
   href: string
-  state: State
+  state: ApplicationState
   checks: readonly string[]
   isHidden: boolean
 }
 
 /** The worst state comes first. */
-export const SIGNS: Record<State, Sign> = {
+export const SIGNS: Record<ApplicationState, Sign> = {
   down: 'failed',
   degraded: 'attention',
   unknown: 'unknown',
@@ -34,13 +34,13 @@ export const SIGNS: Record<State, Sign> = {
 }
 const ORDER = Object.keys(SIGNS)
 
-const OF_A_CHECK: Partial<Record<Reading['is'], State>> = {
+const OF_A_CHECK: Partial<Record<RingReading['is'], ApplicationState>> = {
   up: 'up',
   off: 'stopped',
   unsteady: 'degraded',
 }
 
-const findState = (reading: Reading): State => {
+const findState = (reading: RingReading): ApplicationState => {
   const { application, is, guest, node } = reading
   if (isDown(reading)) return application?.state === 'degraded' ? 'degraded' : 'down'
   if (!application) return OF_A_CHECK[is] ?? 'unknown'
@@ -49,7 +49,7 @@ const findState = (reading: Reading): State => {
   return application.state === 'up' && is === 'unsteady' ? 'degraded' : application.state
 }
 
-const toTile = (reading: Reading): Tile => {
+const toTile = (reading: RingReading): Tile => {
   const { application, incident, guest, node, name, checks = [] } = reading
   return {
     application,

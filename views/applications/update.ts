@@ -5,13 +5,13 @@ import { paths } from '../../lib/base/urls.ts'
 import { panel } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
-import { describeEntry, type Entry } from '../updates/entries.ts'
+import { describeEntry, type UpdateEntry } from '../updates/entries.ts'
 import { type HoldRow, holdLines, holdsPanel } from '../updates/holds.ts'
 import { listHtml } from '../updates/list.ts'
 
 export type AppUpdates = {
   site: SiteId
-  entries: readonly Entry[]
+  entries: readonly UpdateEntry[]
   holds: readonly HoldRow[]
   /** Home Assistant's Supervisor offers this version. */
   offered: string | undefined

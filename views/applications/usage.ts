@@ -1,7 +1,7 @@
 /** The CPU and memory of an application. Its page styles the cells. */
 import { html } from 'hono/html'
 import { bytes, count, DASH, percent, timeOfDay } from '../../lib/base/format.ts'
-import type { Owner } from '../../lib/cluster/inside/types.ts'
+import type { ServiceOwner } from '../../lib/cluster/inside/types.ts'
 import { iso } from '../components/panel-frame.ts'
 import { sparkline } from '../components/sparkline.ts'
 import type { Html } from '../layout.ts'
@@ -20,7 +20,7 @@ export type AppUsage = {
   cores: number | undefined
   memoryTotal: number | undefined
   /** They are in the order of the application's `services`. */
-  parts: readonly (Owner & { cpu: number | undefined; memory: number | undefined })[]
+  parts: readonly (ServiceOwner & { cpu: number | undefined; memory: number | undefined })[]
 }
 
 export type UsageView = { usage: AppUsage; timeZone: string }

@@ -12,12 +12,17 @@ import {
   totalsOf,
   useText,
 } from '../../lib/cluster/backups/words.ts'
-import type { BackupServerState, Datastore, Group, Job } from '../../lib/cluster/pbs/types.ts'
+import type {
+  BackupGroup,
+  BackupServerState,
+  Datastore,
+  PbsJob,
+} from '../../lib/cluster/pbs/types.ts'
 import type { Thresholds, ThresholdsOf } from '../../lib/incidents/thresholds.ts'
 import { faultLine } from '../account/login.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { button } from '../components/button.ts'
-import { glyph, type State } from '../components/icons.ts'
+import { glyph, type StateSign } from '../components/icons.ts'
 import { meter } from '../components/meter.ts'
 import { fold, panel, says } from '../components/panel.ts'
 import { iso, isoOr } from '../components/panel-frame.ts'
@@ -35,7 +40,7 @@ export type ServersPage = {
   /** Why the button that was pressed did not work. */
   fault?: string | undefined
   /** Whether the viewer may start it, and the token of Jarvis too. */
-  mayRun(server: BackupServerState, what: Pick<Job, 'kind' | 'store' | 'namespace'>): boolean
+  mayRun(server: BackupServerState, what: Pick<PbsJob, 'kind' | 'store' | 'namespace'>): boolean
 }
 
 /** JSON has all of them. */
@@ -43,7 +48,7 @@ const MOST_GROUPS = 500
 const FRESH_MS = 300_000
 const SET_UP = 'jarvis setup --add backup-server'
 
-const signColumn = <Row>(stateOf: (row: Row) => [State, string]): Column<Row> => ({
+const signColumn = <Row>(stateOf: (row: Row) => [StateSign, string]): Column<Row> => ({
   ...{ key: 'sign', head: 'State', isHeadHidden: true },
   html: (row) => glyph(...stateOf(row as Row)),
 })
@@ -81,7 +86,7 @@ const failedIn = ({ contents }: Datastore): number => totalsOf(contents?.groups 
 const stateOfStore = (
   store: Datastore,
   { storageWarn, storageCrit }: Thresholds,
-): [State, string] => {
+): [StateSign, string] => {
   const { condition, use, isCache, contents } = store
   if (condition === 'failing') return ['failed', 'not readable']
   if (condition !== 'available') return ['off', CONDITIONS[condition]]
@@ -129,13 +134,13 @@ const storeTable = (m: ServersPage, server: BackupServerState) => {
 
 const RESULTS = { ok: 'well', warnings: 'attention', failed: 'failed' } as const
 
-const nextOf = ({ schedule, nextRun }: Job, now: number): string => {
+const nextOf = ({ schedule, nextRun }: PbsJob, now: number): string => {
   if (!schedule || nextRun === undefined) return schedule ?? 'no schedule'
   return `${schedule}, ${nextRun < now ? `due for ${age(nextRun, now)}` : `next in ${duration((nextRun - now) / 1000)}`}`
 }
 
 const jobTable = (m: ServersPage, server: BackupServerState) =>
-  createTable<Job>({
+  createTable<PbsJob>({
     class: 'plain pbs',
     // In a row with an id, static/live.js would replace the row with the answer to its form.
     id: () => '',
@@ -165,7 +170,7 @@ const jobTable = (m: ServersPage, server: BackupServerState) =>
     ],
   })
 
-const verificationOf = ({ snapshots }: Group): [State, string] => {
+const verificationOf = ({ snapshots }: BackupGroup): [StateSign, string] => {
   if (!snapshots) return ['unknown', 'not read yet']
   const { newest, failed } = snapshots
   if (!newest) return ['attention', 'no complete backup']
@@ -177,7 +182,7 @@ const verificationOf = ({ snapshots }: Group): [State, string] => {
 }
 
 const groupTable = (now: number) =>
-  createTable<Group>({
+  createTable<BackupGroup>({
     class: 'plain pbs',
     id: () => '',
     columns: [
@@ -194,8 +199,8 @@ const groupTable = (now: number) =>
   })
 
 /** Those with failures come first, so that a cut never hides them. */
-const shownGroups = ({ contents }: Datastore): Group[] => {
-  const isWell = ({ snapshots }: Group) => Number(!snapshots?.failed.length)
+const shownGroups = ({ contents }: Datastore): BackupGroup[] => {
+  const isWell = ({ snapshots }: BackupGroup) => Number(!snapshots?.failed.length)
   return (contents?.groups ?? []).toSorted((a, b) => isWell(a) - isWell(b)).slice(0, MOST_GROUPS)
 }
 
@@ -289,7 +294,7 @@ const serverText = (m: ServersPage, server: BackupServerState): string => {
 export const serversText = (m: ServersPage): string =>
   m.servers.map((server) => serverText(m, server)).join('\n\n') || `${NONE} Add one: ${SET_UP}`
 
-const groupJson = ({ namespace, type, id, count, snapshots }: Group) => ({
+const groupJson = ({ namespace, type, id, count, snapshots }: BackupGroup) => ({
   ...{ namespace, type, id, snapshots: count },
   lastBackup: isoOr(snapshots?.newest?.at),
   lastVerification: snapshots?.newest?.verification ?? null,
@@ -305,7 +310,7 @@ const storeJson = ({ name, condition, why, use, isCache, contents }: Datastore) 
   groups: contents?.groups.map(groupJson) ?? null,
 })
 
-const jobJson = ({ kind, id, store, namespace, schedule, nextRun, isRunning, last }: Job) => ({
+const jobJson = ({ kind, id, store, namespace, schedule, nextRun, isRunning, last }: PbsJob) => ({
   ...{ kind, id, datastore: store, namespace, isRunning },
   schedule: schedule ?? null,
   nextRun: isoOr(nextRun),

@@ -3,13 +3,13 @@ import { html } from 'hono/html'
 import { type AppError, errorText } from '../../lib/base/errors.ts'
 import { type BackupAction, paths } from '../../lib/base/urls.ts'
 import { type Button, button } from '../components/button.ts'
-import { type Choice, check } from '../components/field.ts'
+import { check, type FieldChoice } from '../components/field.ts'
 import { glyph, icon } from '../components/icons.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 
 /** What was typed into the form that was refused, and why. */
-export type Refused = {
+export type RefusedBackupForm = {
   form: string
   fault: string
   typed: Readonly<Record<string, string | undefined>>
@@ -35,7 +35,7 @@ export const faultText = (error: AppError, labels: Record<string, string> = LABE
   return mistakes.join(' ') || errorText(error)
 }
 
-export const faultOf = (refused: Refused | undefined, ...forms: string[]): Html | '' =>
+export const faultOf = (refused: RefusedBackupForm | undefined, ...forms: string[]): Html | '' =>
   refused && forms.includes(refused.form)
     ? html`<p class="mistake" role="alert">${glyph('attention')}${refused.fault}</p>`
     : ''
@@ -44,7 +44,7 @@ export const select = (
   id: string,
   name: string,
   label: string,
-  choices: readonly Choice[],
+  choices: readonly FieldChoice[],
   chosen?: string,
 ): Html =>
   html`<div class="field"><label for="${id}">${label}</label><select id="${id}" name="${name}">${choices.map(
@@ -52,9 +52,9 @@ export const select = (
       html`<option value="${value}"${value === chosen ? html` selected` : ''}>${shown(text)}</option>`,
   )}</select></div>`
 
-export const named = (value: string): Choice => ({ value, text: value })
+export const named = (value: string): FieldChoice => ({ value, text: value })
 
-export const HOURS: Choice[] = Array.from({ length: 24 }, (_, hour) => ({
+export const HOURS: FieldChoice[] = Array.from({ length: 24 }, (_, hour) => ({
   value: String(hour),
   text: `${String(hour).padStart(2, '0')}:00`,
 }))
@@ -66,7 +66,7 @@ export const ticks = (
   id: string,
   name: string,
   legend: string,
-  choices: readonly Choice[],
+  choices: readonly FieldChoice[],
   ticked: readonly string[],
 ): Html | '' => {
   if (choices.length === 0) return ''

@@ -25,7 +25,7 @@ import {
   faultOf,
   LABELS,
   named,
-  type Refused,
+  type RefusedBackupForm,
   select,
   skipTicks,
 } from './forms.ts'
@@ -73,7 +73,7 @@ export type GuestBackupsPage = Scheduled & {
   checks: readonly string[]
   mayAct: boolean
   isAdmin: boolean
-  refused?: Refused | undefined
+  refused?: RefusedBackupForm | undefined
 }
 
 /** Columns that a phone leaves out. */

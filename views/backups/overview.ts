@@ -5,9 +5,9 @@ import { age, count, DASH } from '../../lib/base/format.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import {
-  type Answer,
   isOnDisabledStorage,
   type Restorable,
+  type RestorableAnswer,
 } from '../../lib/cluster/backups/restorable.ts'
 import type { RestoreTest } from '../../lib/cluster/state/past.ts'
 import type { TestPlan } from '../../lib/jobs/backups/test-store.ts'
@@ -15,7 +15,7 @@ import { storedPanel } from '../checks/form.ts'
 import { formLinks } from '../cluster/filters.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { linkButton } from '../components/button.ts'
-import { glyph, type State } from '../components/icons.ts'
+import { glyph, type StateSign } from '../components/icons.ts'
 import { isoOr } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import { type Column, createTable } from '../components/table.ts'
@@ -23,7 +23,7 @@ import type { Html } from '../layout.ts'
 import { updating } from '../live/updating.ts'
 import { backupJson } from '../panels/backups.ts'
 import { type DeletedRow, deletedJson, deletedLines, deletedPanel } from './deleted.ts'
-import { actionForm, backingUp, backUpForm, type Refused } from './forms.ts'
+import { actionForm, backingUp, backUpForm, type RefusedBackupForm } from './forms.ts'
 import { nextWords, restorableJson, type Scheduled, testJson, testWords } from './model.ts'
 import {
   NIGHTS,
@@ -54,11 +54,11 @@ export type BackupsPage = {
   mayAct: boolean
   /** Rows from this one on are on the page. */
   from: number
-  refused?: Refused | undefined
+  refused?: RefusedBackupForm | undefined
 }
 
 /** The worst first. */
-const SIGNS: Record<Answer, State> = {
+const SIGNS: Record<RestorableAnswer, StateSign> = {
   none: 'failed',
   failed: 'failed',
   corrupt: 'attention',
@@ -76,7 +76,7 @@ const SIGNS: Record<Answer, State> = {
 type Row = {
   ref: string
   name: string
-  answer: Answer
+  answer: RestorableAnswer
   guest: GuestBackups
   /** Only on the page. */
   nights?: Night[]
@@ -193,7 +193,7 @@ export const ROWS_ON_PAGE = 100
 const summaryOf = ({ isUnread, guests }: BackupsPage, rows: readonly Row[]): string => {
   const isUnsure = isUnread || guests.some(({ isSure, state }) => !isSure || state.isIncomplete)
   const unsure = isUnsure ? ' Not every backup storage has been read.' : ''
-  const having = (answer: Answer) => rows.filter((row) => row.answer === answer).length
+  const having = (answer: RestorableAnswer) => rows.filter((row) => row.answer === answer).length
   const unknown = having('unknown') > 0 ? `, ${having('unknown')} not known` : ''
   return `${count(rows.length, 'guest')}: ${having('tested')} tested, ${having('none')} without a backup${unknown}.${unsure}`
 }

@@ -4,7 +4,7 @@ import { count, someOf } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { TestPlan } from '../../lib/jobs/backups/test-store.ts'
 import { button } from '../components/button.ts'
-import type { Choice } from '../components/field.ts'
+import type { FieldChoice } from '../components/field.ts'
 import { glyph } from '../components/icons.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
@@ -14,7 +14,7 @@ import {
   HOURS,
   LABELS,
   named,
-  type Refused,
+  type RefusedBackupForm,
   scheduleLine,
   select,
   skipTicks,
@@ -28,7 +28,7 @@ export type SiteSchedule = {
   whyPaused?: string | undefined
   proposedHour: number
   storages: string[]
-  guests: Choice[]
+  guests: FieldChoice[]
   checks: string[]
 }
 
@@ -43,7 +43,7 @@ const sentenceOf = ({ plan, guests }: SiteSchedule): string => {
 
 const formOf = (
   { site, plan, proposedHour, storages, guests, checks }: SiteSchedule,
-  refused?: Refused,
+  refused?: RefusedBackupForm,
 ): Html => {
   const id = `schedule-${site ?? ''}`
   const { everyDays = 30, hour = proposedHour, storage, vmids = [], skip = [] } = plan ?? {}
@@ -64,7 +64,7 @@ ${ticks(id, 'vmid', 'Guests (tick none to test all, also new ones)', guests, tic
 export const schedulesHtml = (
   all: readonly SiteSchedule[],
   mayAct: boolean,
-  refused?: Refused,
+  refused?: RefusedBackupForm,
 ): Html[] =>
   all.map((one) => {
     const own = refused?.form === `schedule-${one.site ?? ''}` ? refused : undefined

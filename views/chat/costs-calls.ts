@@ -1,6 +1,6 @@
 /** The last calls of models, one per row; and all costs as text and JSON. */
 import { html } from 'hono/html'
-import type { Call, Outcome } from '../../lib/assistant/llm/cost-store.ts'
+import type { ModelCall, ModelCallOutcome } from '../../lib/assistant/llm/cost-store.ts'
 import type { Costs } from '../../lib/assistant/llm/costs.ts'
 import { count, DASH, dateTime, dollars, dollarsParts } from '../../lib/base/format.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
@@ -27,8 +27,8 @@ export const callsPanel = (costs: Costs, extra: PanelData): Html =>
   })
 
 const callsTable = ({ timeZone }: PanelData) => {
-  const when = (c: Pick<Call, 'at'>) => dateTime(c.at, timeZone).slice(5, 16)
-  return createTable<Call>({
+  const when = (c: Pick<ModelCall, 'at'>) => dateTime(c.at, timeZone).slice(5, 16)
+  return createTable<ModelCall>({
     is: (c) => c.outcome,
     columns: [
       {
@@ -49,8 +49,8 @@ const callsTable = ({ timeZone }: PanelData) => {
   })
 }
 
-const readBy = (c: Call) => c.in + c.cacheRead + c.cacheWrite
-const about = ({ exact }: Call) => (exact ? '' : '~')
+const readBy = (c: ModelCall) => c.in + c.cacheRead + c.cacheWrite
+const about = ({ exact }: ModelCall) => (exact ? '' : '~')
 
 /** `0.8 s`, `12 s`. */
 const took = (ms: number | null): string => {
@@ -59,14 +59,14 @@ const took = (ms: number | null): string => {
   return `${s < 10 ? s.toFixed(1) : Math.round(s)}\u2009s`
 }
 
-const priceOf = (c: Call): Html | string => {
+const priceOf = (c: ModelCall): Html | string => {
   if (c.provider === 'local') return 'local'
   return c.usd === null ? 'unknown' : figure(dollarsParts(c.usd))
 }
-const priceText = (c: Call): string =>
+const priceText = (c: ModelCall): string =>
   c.provider === 'local' ? 'local' : c.usd === null ? 'unknown' : dollars(c.usd)
 
-const ends: Partial<Record<Outcome, string>> = {
+const ends: Partial<Record<ModelCallOutcome, string>> = {
   done: 'answered',
   refused: 'key rejected',
   limited: 'rate limited',

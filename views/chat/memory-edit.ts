@@ -1,7 +1,7 @@
 /** The forms that add or edit a memory entry. */
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
-import type { Entry } from '../../lib/tools/memory/entries.ts'
+import type { MemoryEntry } from '../../lib/tools/memory/entries.ts'
 import { button } from '../components/button.ts'
 import { field } from '../components/field.ts'
 import { glyph } from '../components/icons.ts'
@@ -10,7 +10,7 @@ import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 
 /** The errors of a form by field, with what was typed; `message` is about the whole form. */
-export type Fault = {
+export type MemoryFormErrors = {
   message: string
   details: Record<string, string>
   typed: Record<string, string>
@@ -18,7 +18,7 @@ export type Fault = {
 
 const MOST_TEXT = 2000
 
-export const tellForm = (fault?: Fault): Html =>
+export const tellForm = (fault?: MemoryFormErrors): Html =>
   panel({
     id: 'tell',
     title: 'Add an entry',
@@ -34,19 +34,23 @@ ${subjectFields('tell', { about: fault?.typed.about, key: fault?.typed.key }, fa
 </form>`,
   })
 
-export const editForm = (e: Entry, hasSubject: boolean, fault?: Fault): Html =>
+export const editForm = (e: MemoryEntry, hasSubject: boolean, fault?: MemoryFormErrors): Html =>
   html`<form class="fields" method="post" action="${paths.memoryEntry(e.id)}">${faultLine(fault)}
 ${textArea('edit', fault?.typed.text ?? e.text, fault)}
 ${hasSubject ? subjectFields('edit', { about: fault?.typed.about ?? e.about, key: fault?.typed.key ?? e.key }, fault) : ''}
 <div class="steps">${button({ text: 'Save', kind: 'primary' })}</div>
 </form>`
 
-const faultLine = (fault: Fault | undefined): Html | '' =>
+const faultLine = (fault: MemoryFormErrors | undefined): Html | '' =>
   fault
     ? html`<p class="mistake" role="alert">${glyph('attention')}${shown(fault.message)}</p>`
     : ''
 
-const textArea = (form: string, value: string | undefined, fault: Fault | undefined): Html =>
+const textArea = (
+  form: string,
+  value: string | undefined,
+  fault: MemoryFormErrors | undefined,
+): Html =>
   html`<div class="field"><label for="${form}-text">Text</label>
 <textarea id="${form}-text" name="text" rows="4" maxlength="${MOST_TEXT}" required>${value ?? ''}</textarea>${
     fault?.details.text
@@ -57,7 +61,7 @@ const textArea = (form: string, value: string | undefined, fault: Fault | undefi
 const subjectFields = (
   form: string,
   { about, key }: { about?: string | undefined; key?: string | undefined },
-  fault: Fault | undefined,
+  fault: MemoryFormErrors | undefined,
 ): Html =>
   html`${field({
     id: `${form}-about`,

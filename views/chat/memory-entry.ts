@@ -2,27 +2,27 @@
 import { html } from 'hono/html'
 import { dateTime, percent } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Entry } from '../../lib/tools/memory/entries.ts'
-import { head, type PageBody, type Pair, pairLines, pairs } from '../cluster/page-header.ts'
+import type { MemoryEntry } from '../../lib/tools/memory/entries.ts'
+import { type HeaderFact, head, type PageBody, pairLines, pairs } from '../cluster/page-header.ts'
 import { glyph } from '../components/icons.ts'
 import { panel } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
 import { actionForm, endWords } from './memory.ts'
-import { editForm, type Fault } from './memory-edit.ts'
+import { editForm, type MemoryFormErrors } from './memory-edit.ts'
 
 export type MemoryEntryPage = {
   now: number
   timeZone: string
-  entry: Entry
+  entry: MemoryEntry
   /** Of its tier. */
   title: string
   /** What it has replaced, newest first. */
-  before: readonly Entry[]
+  before: readonly MemoryEntry[]
   /** Entries of this tier can have a subject. */
   hasSubject: boolean
   mayBeInvented: boolean
   may: boolean
-  fault?: Fault | undefined
+  fault?: MemoryFormErrors | undefined
 }
 
 export const memoryEntryPage = (m: MemoryEntryPage): PageBody => {
@@ -97,6 +97,6 @@ export const memoryEntryText = (m: MemoryEntryPage): string =>
   [
     `MEMORY ${m.entry.id}  ${m.title}`,
     shown(m.entry.text),
-    ...pairLines(pairsOf(m) satisfies Pair[]),
+    ...pairLines(pairsOf(m) satisfies HeaderFact[]),
     ...m.before.map((b) => `before: ${shown(b.text)}`),
   ].join('\n')

@@ -1,11 +1,11 @@
 /** The memory as text. */
 import { count } from '../../lib/base/format.ts'
-import type { Entry } from '../../lib/tools/memory/entries.ts'
+import type { MemoryEntry } from '../../lib/tools/memory/entries.ts'
 import { shown } from '../components/safe-text.ts'
 import { columns } from '../components/text-table.ts'
 import { endWords, type MemoryPage, NOTHING } from './memory.ts'
 
-export const entriesOf = (m: MemoryPage): readonly Entry[] =>
+export const entriesOf = (m: MemoryPage): readonly MemoryEntry[] =>
   m.found ?? m.shelves.flatMap((shelf) => shelf.entries)
 
 export const memoryText = (m: MemoryPage): string => {
@@ -15,7 +15,7 @@ export const memoryText = (m: MemoryPage): string => {
   if (entries.length === 0) return [...lines, 'No entry matches.'].join('\n')
   return [
     ...lines,
-    ...columns<Entry>(
+    ...columns<MemoryEntry>(
       [
         { head: 'ID', text: (e) => String(e.id), align: 'right' },
         { head: 'TIER', text: (e) => e.tier },
@@ -30,5 +30,5 @@ export const memoryText = (m: MemoryPage): string => {
   ].join('\n')
 }
 
-const wholeOf = (e: Entry): string =>
+const wholeOf = (e: MemoryEntry): string =>
   `${e.tainted ? '[UNTRUSTED] ' : ''}${e.pinned ? '[pinned] ' : ''}${e.verified ? '' : '[not verified] '}${shown(e.text)}`

@@ -3,7 +3,7 @@ import { html } from 'hono/html'
 import { age, count, duration, percent } from '../../lib/base/format.ts'
 import { cut } from '../../lib/base/output/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Entry, Tier } from '../../lib/tools/memory/entries.ts'
+import type { MemoryEntry, MemoryTier } from '../../lib/tools/memory/entries.ts'
 import { type Filter, filterForm, formLinks } from '../cluster/filters.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { whenOf } from '../cluster/time-range.ts'
@@ -13,34 +13,34 @@ import { glyph } from '../components/icons.ts'
 import { panel, says } from '../components/panel.ts'
 import { domId, shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
-import { type Fault, tellForm } from './memory-edit.ts'
+import { type MemoryFormErrors, tellForm } from './memory-edit.ts'
 
 export type Shelf = {
-  tier: Tier
+  tier: MemoryTier
   title: string
   what: string
   count: number
-  entries: readonly Entry[]
+  entries: readonly MemoryEntry[]
 }
 
 export type MemoryPage = {
   now: number
   timeZone: string
-  request: { q?: string | undefined; tier?: Tier | undefined; before?: number | undefined }
+  request: { q?: string | undefined; tier?: MemoryTier | undefined; before?: number | undefined }
   /** The tiers with entries, each with the page that is shown. */
   shelves: readonly Shelf[]
   /** Results for `q`, best first; undefined = no search. */
-  found?: readonly Entry[] | undefined
+  found?: readonly MemoryEntry[] | undefined
   total: number
   /** Entries that can still be restored. */
-  forgotten: readonly Entry[]
+  forgotten: readonly MemoryEntry[]
   /** How long they can be restored, milliseconds. */
   undoMs: number
   /** Every tier and its title. */
-  titles: Record<Tier, string>
+  titles: Record<MemoryTier, string>
   /** The viewer may change entries: people may, tokens may not. */
   may: boolean
-  fault?: Fault | undefined
+  fault?: MemoryFormErrors | undefined
 }
 
 export const NOTHING: [string, string] = [
@@ -111,7 +111,7 @@ const further = ({ request }: MemoryPage, { tier, count: all, entries }: Shelf):
   return html`<p class="further"><a href="${href}">${request.tier ? 'older' : `all ${all}`}</a></p>`
 }
 
-const foundPanel = (m: MemoryPage, found: readonly Entry[]): Html =>
+const foundPanel = (m: MemoryPage, found: readonly MemoryEntry[]): Html =>
   panel({
     ...frame,
     id: 'found',
@@ -124,22 +124,22 @@ const foundPanel = (m: MemoryPage, found: readonly Entry[]): Html =>
         : listOf(m, found),
   })
 
-const listOf = (m: MemoryPage, entries: readonly Entry[]): Html =>
+const listOf = (m: MemoryPage, entries: readonly MemoryEntry[]): Html =>
   html`<ul class="memories">${entries.map((e) => itemOf(m, e))}</ul>`
 
-const itemOf = (m: MemoryPage, e: Entry): Html =>
+const itemOf = (m: MemoryPage, e: MemoryEntry): Html =>
   html`<li id="${domId('memory', e.id)}"${e.tainted ? html` class="untrusted"` : ''}><div class="what"><p>${signs(e)}<a
   href="${paths.memoryEntry(e.id)}">${cut(shown(e.text), LONG)}</a></p><p class="note">${remarks(e, m).join(' · ')}</p></div>
 ${m.may ? html`<div class="steps">${e.tainted ? '' : actionForm(e, e.pinned ? 'unpin' : 'pin')}${actionForm(e, 'forget')}</div>` : ''}</li>
 `
 
-const signs = (e: Entry): Html =>
+const signs = (e: MemoryEntry): Html =>
   html`${e.tainted ? html`${glyph('attention', 'written by others')} ` : ''}${e.pinned ? html`${tag({ text: 'pinned' })} ` : ''}${
     e.verified ? '' : html`${tag({ text: 'not verified' })} `
   }`
 
 /** Source, confidence, age, last use and expiry. */
-export const remarks = (e: Entry, m: { now: number; timeZone: string }): string[] => [
+export const remarks = (e: MemoryEntry, m: { now: number; timeZone: string }): string[] => [
   ...(isOwnSubject(e) ? [] : [`${shown(e.about)}${e.key ? ` ${shown(e.key)}` : ''}`]),
   `from ${shown(e.source)}`,
   ...(e.confidence < 1 ? [`${percent(e.confidence)} sure`] : []),
@@ -150,10 +150,10 @@ export const remarks = (e: Entry, m: { now: number; timeZone: string }): string[
 ]
 
 /** The entry has no subject, or its text already names it. */
-const isOwnSubject = (e: Entry): boolean =>
+const isOwnSubject = (e: MemoryEntry): boolean =>
   !e.about || e.about === e.source || e.tier === 'summary' || e.tier === 'dismissal'
 
-export const endWords = (e: Entry, now: number): string => {
+export const endWords = (e: MemoryEntry, now: number): string => {
   if (e.pinned) return 'kept while pinned'
   if (e.expiresAt === undefined) return 'kept'
   const left = duration((e.expiresAt - now) / 1000)
@@ -171,7 +171,7 @@ const words = {
 } as const
 
 /** One button of an entry, as a form of its own. */
-export const actionForm = (e: Entry, action: keyof typeof words): Html =>
+export const actionForm = (e: MemoryEntry, action: keyof typeof words): Html =>
   html`<form method="post" action="${paths.memoryAction(e.id, action === 'unpin' ? 'pin' : action)}">${
     action === 'unpin' ? html`<input type="hidden" name="on" value="0">` : ''
   }${button({ ...words[action], label: `${words[action].text}: ${cut(shown(e.text), 60)}` })}</form>`

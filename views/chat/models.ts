@@ -1,7 +1,7 @@
 /** The connected language models, and the form that tests and connects one. */
 
 import { html } from 'hono/html'
-import type { Finding } from '../../lib/assistant/llm/connection-test.ts'
+import type { ConnectionFinding } from '../../lib/assistant/llm/connection-test.ts'
 import type { FileConsent } from '../../lib/assistant/llm/file-consent.ts'
 import type { ProviderStatus } from '../../lib/assistant/llm/llm.ts'
 import type { ModelsConfig } from '../../lib/base/config/model-settings.ts'
@@ -35,7 +35,7 @@ export type ModelsPage = {
   keepsFilesLocal?: boolean | undefined
   permissions: ShownPermissions
   typed?: Values
-  findings?: Finding[]
+  findings?: ConnectionFinding[]
   done?: string | undefined
   fault?: string
 }
@@ -107,7 +107,7 @@ const filesQuestion = ({ preset, fileConsent, keepsFilesLocal, typed }: ModelsPa
 ${check({ id: 'model-files', name: 'files', value: 'allow', label: `Let ${preset.title} read logs and files`, checked: Boolean(typed?.files) })}
 <p class="note">${describeFileConsent(preset.title, false)}</p>`
 
-const findingLine = ({ isGood, text }: Finding) =>
+const findingLine = ({ isGood, text }: ConnectionFinding) =>
   html`<p>${glyph(isGood ? 'proven' : 'attention')} ${shown(text)}</p>`
 
 const inputs = (m: ModelsPage) => {

@@ -3,8 +3,8 @@ import { html } from 'hono/html'
 import { days, hours } from '../../lib/base/clock.ts'
 import { dateTime, duration } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Proposal } from '../../lib/cluster/checks/proposals.ts'
-import type { Check, Hour, Outage, PastResult } from '../../lib/cluster/checks/types.ts'
+import type { CheckProposal } from '../../lib/cluster/checks/proposals.ts'
+import type { Check, CheckHour, CheckOutage, PastResult } from '../../lib/cluster/checks/types.ts'
 import { curveBody, graphAssets } from '../cluster/graphs.ts'
 import { head, type PageBody, pairLines, pairs } from '../cluster/page-header.ts'
 import { whenOf } from '../cluster/time-range.ts'
@@ -32,11 +32,11 @@ import { lettersOf, responseText, spansOf, uptimeBars, uptimeOf, uptimeText } fr
 export type CheckPage = JudgedCheck & {
   now: number
   timeZone: string
-  history: readonly Hour[]
+  history: readonly CheckHour[]
   results: readonly PastResult[]
-  outages: readonly Outage[]
+  outages: readonly CheckOutage[]
   /** For its guest, if its last result has advice and the viewer is an admin. */
-  proposals: readonly Proposal[]
+  proposals: readonly CheckProposal[]
   /** The check that it depends on exists. */
   hasParent: boolean
   mayRun: boolean
@@ -140,7 +140,7 @@ const editPart = ({ check }: CheckPage, form: CheckForm): Html =>
   html`${checkForm(paths.check(check.name), 'Save', form)}
 <details><summary>Delete</summary><form method="post" action="${paths.checkAction(check.name, 'delete')}" class="steps">${button({ text: 'Delete check and its history', kind: 'danger' })}</form></details>`
 
-const meanOf = ([hour]: readonly Hour[]): number | null =>
+const meanOf = ([hour]: readonly CheckHour[]): number | null =>
   hour?.answers ? hour.ms / hour.answers : null
 
 const historyOf = (m: CheckPage): Html => {

@@ -10,28 +10,28 @@ import { type CheckRow, type ServiceRow, table } from '../panels/checks.ts'
 import type { Status } from './state.ts'
 
 /** `host`: the name of its guest, or a host of jarvis.yaml. `isMissed`: it has failed, and should run. */
-export type Container = GuestContainer & {
+export type ListedContainer = GuestContainer & {
   host: string
   guest?: string
   ports: number[]
   isMissed: boolean
 }
 /** `unseen`: the names of guests that may run more. */
-export type Containers = { found: Container[]; unseen: string[] }
+export type Containers = { found: ListedContainer[]; unseen: string[] }
 
-const statusOf = ({ state, health, isLooping, isMissed }: Container): Status => {
+const statusOf = ({ state, health, isLooping, isMissed }: ListedContainer): Status => {
   if (isLooping || isMissed) return 'down'
   if (state !== 'running') return 'paused'
   return health === 'unhealthy' ? 'retrying' : 'up'
 }
 
-const wordsOf = ({ state, health, isLooping, exitCode }: Container): string => {
+const wordsOf = ({ state, health, isLooping, exitCode }: ListedContainer): string => {
   if (isLooping) return 'restart loop'
   if (state === 'exited') return exitCode ? `stopped with exit code ${exitCode}` : 'stopped'
   return health ? `${state}, ${health}` : state
 }
 
-export const containerRow = (one: Container, moment: Moment): ServiceRow => ({
+export const containerRow = (one: ListedContainer, moment: Moment): ServiceRow => ({
   id: domId('container', `${one.guest ?? one.host}/${one.name}`),
   name: shown(one.name),
   container: shown(one.name),
@@ -46,7 +46,7 @@ export const containerRow = (one: Container, moment: Moment): ServiceRow => ({
   host: shown(one.host),
 })
 
-const isCheckOf = ({ guest, source }: CheckRow, container: Container): boolean => {
+const isCheckOf = ({ guest, source }: CheckRow, container: ListedContainer): boolean => {
   if (guest !== container.guest) return false
   const owner = source.owner ?? source.likelyOwner
   if (!owner) return container.ports.some((port) => port === source.check.port)
@@ -56,7 +56,7 @@ const isCheckOf = ({ guest, source }: CheckRow, container: Container): boolean =
 /** A container shares the row of its check. A fault of the container shows there even while the check passes. */
 export const joinContainers = (
   checks: readonly CheckRow[],
-  containers: readonly Container[],
+  containers: readonly ListedContainer[],
   moment: Moment,
 ): ServiceRow[] => {
   const unchecked = new Set(containers)

@@ -12,10 +12,10 @@ import {
 } from '../../lib/base/config/checks.ts'
 import { count } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Remark } from '../../lib/cluster/checks/kuma/import.ts'
+import type { ImportRemark } from '../../lib/cluster/checks/kuma/import.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { button, linkButton } from '../components/button.ts'
-import { type Choice, check, field } from '../components/field.ts'
+import { check, type FieldChoice, field } from '../components/field.ts'
 import { glyph } from '../components/icons.ts'
 import { panel } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
@@ -24,8 +24,8 @@ import { PROTOCOL_WORDS, typeWords } from './state.ts'
 
 export type CheckForm = {
   values: Readonly<Record<string, string | undefined>>
-  guests: readonly Choice[]
-  nodes: readonly Choice[]
+  guests: readonly FieldChoice[]
+  nodes: readonly FieldChoice[]
   /** Names of the other checks. */
   others: readonly string[]
   fault?: string | undefined
@@ -85,12 +85,12 @@ const faultLine = (fault: string | undefined): Html | '' =>
   fault ? html`<p class="mistake" role="alert">${glyph('attention')}${fault}</p>` : ''
 
 /** This is the first choice, so a new check has it. */
-export const BY_PORT: Choice = {
+export const BY_PORT: FieldChoice = {
   value: 'by-port',
   text: 'the usual one of its port, if it has one',
 }
 
-const plain = (value: string): Choice => ({ value, text: value })
+const plain = (value: string): FieldChoice => ({ value, text: value })
 
 export const checkForm = (
   action: string,
@@ -125,7 +125,7 @@ export const checkForm = (
   }
   const box = (name: keyof CheckDefinition, label: string) =>
     check({ id: `check-${name}`, name, value: 'true', label, checked: values[name] === 'true' })
-  const select = (name: Name, given: readonly Choice[]) => {
+  const select = (name: Name, given: readonly FieldChoice[]) => {
     const error = errorOf(name)
     const value = values[name]
     // A guest that is gone must not be dropped by saving.
@@ -139,7 +139,7 @@ export const checkForm = (
   const onlyFor = (name: keyof CheckDefinition, inside: Html) =>
     html`<div data-for="${ASKED_FOR[name]?.join(' ')}">${inside}</div>`
   const isOpen = Object.keys(mistakes).some((name) => !BASIC.includes(name))
-  const none: Choice = { value: '', text: 'none' }
+  const none: FieldChoice = { value: '', text: 'none' }
   return html`<form method="post" action="${action}" class="check-form">${faultLine(summary)}
 ${input('name')}${select(
   'type',
@@ -182,7 +182,11 @@ ${onlyFor('mayReboot', box('mayReboot', 'Jarvis may reboot its guest without ask
 <div class="steps">${button({ text, kind: 'primary' })}</div></form>`
 }
 
-export type Imported = { added: number; skipped: readonly Remark[]; differences: readonly Remark[] }
+export type Imported = {
+  added: number
+  skipped: readonly ImportRemark[]
+  differences: readonly ImportRemark[]
+}
 export type NewCheckPage = CheckForm & { imported?: Imported; importFault?: string }
 
 export const newCheckPage = (m: NewCheckPage): PageBody => {
@@ -203,7 +207,7 @@ const importForm = ({ imported, importFault }: NewCheckPage): Html =>
 <div class="field"><label for="kuma">File</label><input id="kuma" name="file" type="file" required></div>
 <div class="steps">${button({ text: 'Import' })}</div></form>`
 
-const listOf = (remarks: readonly Remark[]): Html =>
+const listOf = (remarks: readonly ImportRemark[]): Html =>
   html`<ul>${remarks.map(({ name, why }) => html`<li><strong>${shown(name)}</strong>: ${shown(why)}</li>`)}</ul>`
 
 const outcomeOf = ({ added, skipped, differences }: Imported): Html =>

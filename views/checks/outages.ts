@@ -1,7 +1,7 @@
 /** The outages of a check, the newest first. */
 import { html } from 'hono/html'
 import { age, dateTime } from '../../lib/base/format.ts'
-import type { Outage } from '../../lib/cluster/checks/types.ts'
+import type { CheckOutage } from '../../lib/cluster/checks/types.ts'
 import { iso, isoOr } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
@@ -12,13 +12,13 @@ type Moment = { now: number; timeZone: string }
 const MOST_SHOWN = 20
 const NONE = 'No outages in the last 90 days.'
 
-const cellsOf = ({ from, until, reason }: Outage, { now, timeZone }: Moment) => ({
+const cellsOf = ({ from, until, reason }: CheckOutage, { now, timeZone }: Moment) => ({
   start: dateTime(from, timeZone).slice(0, 16),
   length: until === undefined ? `${age(from, now)} so far` : age(from, until),
   reason: shown(reason),
 })
 
-const tableOf = (outages: readonly Outage[], moment: Moment): Html =>
+const tableOf = (outages: readonly CheckOutage[], moment: Moment): Html =>
   html`<table class="plain outages"><thead><tr><th scope="col">Start</th><th scope="col">Length</th><th scope="col">Reason</th></tr></thead><tbody>${outages.map(
     (outage) => {
       const { start, length, reason } = cellsOf(outage, moment)
@@ -26,7 +26,7 @@ const tableOf = (outages: readonly Outage[], moment: Moment): Html =>
     },
   )}</tbody></table>`
 
-export const outagesPart = (outages: readonly Outage[], moment: Moment): Html => {
+export const outagesPart = (outages: readonly CheckOutage[], moment: Moment): Html => {
   if (outages.length === 0) return html`<p class="note">${NONE}</p>`
   const earlier = outages.slice(MOST_SHOWN)
   return html`${tableOf(outages.slice(0, MOST_SHOWN), moment)}${
@@ -36,7 +36,7 @@ export const outagesPart = (outages: readonly Outage[], moment: Moment): Html =>
   }`
 }
 
-export const outageLines = (outages: readonly Outage[], moment: Moment): string[] => [
+export const outageLines = (outages: readonly CheckOutage[], moment: Moment): string[] => [
   outages.length === 0 ? NONE : 'Outages',
   ...outages.map((outage) => {
     const { start, length, reason } = cellsOf(outage, moment)
@@ -44,7 +44,7 @@ export const outageLines = (outages: readonly Outage[], moment: Moment): string[
   }),
 ]
 
-export const outageJson = ({ from, until, reason }: Outage, now: number) => ({
+export const outageJson = ({ from, until, reason }: CheckOutage, now: number) => ({
   start: iso(from),
   end: isoOr(until),
   lengthS: Math.max(0, Math.round(((until ?? now) - from) / 1000)),

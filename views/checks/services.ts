@@ -3,7 +3,7 @@
 import { html } from 'hono/html'
 import { count } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Proposal } from '../../lib/cluster/checks/proposals.ts'
+import type { CheckProposal } from '../../lib/cluster/checks/proposals.ts'
 import type { CheckState, StatusTexts } from '../../lib/cluster/checks/types.ts'
 import { guestByRef } from '../../lib/cluster/sites/rows.ts'
 import { formLinks } from '../cluster/filters.ts'
@@ -20,7 +20,7 @@ import { proposalsForm } from './proposals.ts'
 
 /** What only an admin gets. `keyName` is free for a new link to the status page. */
 export type ServicesAdmin = {
-  proposals: readonly Proposal[]
+  proposals: readonly CheckProposal[]
   keyName: string
   texts: StatusTexts
 }
@@ -75,7 +75,7 @@ ${field({ id: 'status-title', name: 'title', label: 'Title', value: texts.title 
 }
 
 const proposalsPanel = (
-  proposals: readonly Proposal[],
+  proposals: readonly CheckProposal[],
   { snapshot, extra: { now } }: ServiceList,
 ): Html =>
   panel({

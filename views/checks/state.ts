@@ -1,15 +1,15 @@
 /** Words, sign and JSON for the state of a check. */
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
-import type { Check, CheckState, Hour } from '../../lib/cluster/checks/types.ts'
+import type { Check, CheckHour, CheckState } from '../../lib/cluster/checks/types.ts'
 import type { ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.ts'
-import type { State } from '../components/icons.ts'
+import type { StateSign } from '../components/icons.ts'
 import { iso, isoOr } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import type { PanelData } from '../panels/types.ts'
 import { responseSeconds, uptimeOf } from './uptime.ts'
 
-export type ShownCheck = CheckState & { day: readonly Hour[] }
+export type ShownCheck = CheckState & { day: readonly CheckHour[] }
 
 export type Status = 'up' | 'down' | 'flapping' | 'retrying' | 'pending' | 'maintenance' | 'paused'
 export type JudgedCheck = ShownCheck & {
@@ -19,7 +19,7 @@ export type JudgedCheck = ShownCheck & {
   reason?: string
 }
 
-export const signs: Record<Status, State> = {
+export const signs: Record<Status, StateSign> = {
   down: 'failed',
   flapping: 'attention',
   retrying: 'attention',

@@ -2,7 +2,7 @@
 import { html } from 'hono/html'
 import { days } from '../../lib/base/clock.ts'
 import { count, dateTime } from '../../lib/base/format.ts'
-import type { Hour, StatusTexts } from '../../lib/cluster/checks/types.ts'
+import type { CheckHour, StatusTexts } from '../../lib/cluster/checks/types.ts'
 import { shown, shownLines } from '../components/safe-text.ts'
 import { type Band, letterOf, type WallMoment } from '../components/wall-screen.ts'
 import type { Html } from '../layout.ts'
@@ -11,14 +11,24 @@ import type { JudgedCheck, Status } from './state.ts'
 import { lettersOf, spansOf, uptimeOf, uptimeText } from './uptime.ts'
 
 /** `days`: one letter of `lettersOf` for each day. `uptime`: from 0 to 1, over these days. */
-export type Service = { name: string; status: Status; days: string; uptime: number | undefined }
-export type StatusPage = { headline: string; band: Band; services: Service[]; texts: StatusTexts }
+export type PublicService = {
+  name: string
+  status: Status
+  days: string
+  uptime: number | undefined
+}
+export type StatusPage = {
+  headline: string
+  band: Band
+  services: PublicService[]
+  texts: StatusTexts
+}
 
 const SHOWN_DAYS = 90
 
 export type StatusFacts = {
   checks: readonly JudgedCheck[]
-  historyOf(name: string): readonly Hour[]
+  historyOf(name: string): readonly CheckHour[]
   texts: StatusTexts
   now: number
 }
@@ -35,7 +45,7 @@ export const statusPageOf = ({ checks, historyOf, texts, now }: StatusFacts): St
   return { headline, band, services, texts }
 }
 
-const headOf = (services: readonly Service[]): [Band, string] => {
+const headOf = (services: readonly PublicService[]): [Band, string] => {
   if (services.length === 0)
     return ['grey', 'No services are listed here yet. An admin can choose them under Services.']
   const cases: [Band, Status[], string][] = [
@@ -54,7 +64,7 @@ const headOf = (services: readonly Service[]): [Band, string] => {
   return ['well', 'All services are up.']
 }
 
-const rowOf = ({ name, status, days: letters, uptime }: Service): Html => {
+const rowOf = ({ name, status, days: letters, uptime }: PublicService): Html => {
   const sign = checkSigns[status]
   const words = uptime === undefined ? 'No history yet' : `Up ${uptimeText(uptime)} of the time`
   return html`<tr><td>${name}</td><td class="state ${sign}">${letterOf(sign)} ${status}</td></tr>

@@ -1,11 +1,11 @@
 /** Uptime as a figure and as bars. */
 import { html } from 'hono/html'
 import { DASH } from '../../lib/base/format.ts'
-import type { Hour } from '../../lib/cluster/checks/types.ts'
+import type { CheckHour } from '../../lib/cluster/checks/types.ts'
 import type { Html } from '../layout.ts'
 
 /** From 0 to 1; undefined without a result. */
-export const uptimeOf = (hours: readonly Hour[]): number | undefined => {
+export const uptimeOf = (hours: readonly CheckHour[]): number | undefined => {
   const up = hours.reduce((sum, hour) => sum + hour.up, 0)
   const all = hours.reduce((sum, hour) => sum + hour.down, up)
   if (all > 0) return up / all
@@ -25,19 +25,19 @@ export const responseSeconds = (ms: number | undefined): number | null =>
 
 /** `count` spans of `stepMs`, the last of which holds `now`. */
 export const spansOf = (
-  hours: readonly Hour[],
+  hours: readonly CheckHour[],
   now: number,
   stepMs: number,
   count: number,
-): Hour[][] => {
-  const spans = Array.from({ length: count }, (): Hour[] => [])
+): CheckHour[][] => {
+  const spans = Array.from({ length: count }, (): CheckHour[] => [])
   const first = Math.floor(now / stepMs) - count + 1
   for (const hour of hours) spans[Math.floor(hour.at / stepMs) - first]?.push(hour)
   return spans
 }
 
 /** One letter a span: up, partly down, down, no data. */
-export const lettersOf = (spans: readonly Hour[][]): string =>
+export const lettersOf = (spans: readonly CheckHour[][]): string =>
   spans
     .map(uptimeOf)
     .map((share) => (share === undefined ? 'n' : share === 1 ? 'u' : share > 0.5 ? 'p' : 'd'))

@@ -4,8 +4,8 @@ import { agentOf } from '../../lib/base/agents.ts'
 import { count } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ChangedFile, DiffLine } from '../../lib/workspaces/agents/diff.ts'
-import type { Changes } from '../../lib/workspaces/agents/review.ts'
-import type { Run } from '../../lib/workspaces/agents/types.ts'
+import type { RepositoryChanges } from '../../lib/workspaces/agents/review.ts'
+import type { ClaudeRun } from '../../lib/workspaces/agents/types.ts'
 import { block } from '../account/block.ts'
 import { nothing } from '../cluster/loaded.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
@@ -17,7 +17,7 @@ import { shown, shownLines } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import { nextBudgetOf, stored, titleOf } from './state.ts'
 
-export type ChangesPage = { run: Run; changes: Changes; mayAct: boolean }
+export type ChangesPage = { run: ClaudeRun; changes: RepositoryChanges; mayAct: boolean }
 
 /** `mergeScript`: the URL of the script that shows the files side by side, if that is wanted. */
 export const changesPage = (
@@ -44,7 +44,7 @@ ${mergeScript ? html`<script type="module" src="${mergeScript}"></script>` : ''}
 
 const NONE = 'This run has changed no file.'
 
-const outcomeLine = ({ outcome, branch }: Changes): Html | '' => {
+const outcomeLine = ({ outcome, branch }: RepositoryChanges): Html | '' => {
   const sentences = {
     committed: `Committed on ${shown(branch)}. Nothing was pushed.`,
     pushed: 'Its commits are pushed.',
@@ -55,11 +55,11 @@ const outcomeLine = ({ outcome, branch }: Changes): Html | '' => {
     : ''
 }
 
-const noChanges = (run: Run): Html =>
+const noChanges = (run: ClaudeRun): Html =>
   html`${nothing(NONE)}
 <div class="steps">${linkButton({ text: 'Back to the run', href: paths.claudeRun(run.id) })}${linkButton({ text: `Open ${shown(run.environment)}`, href: paths.environment(run.environment) })}</div>`
 
-const reviewColumns = (run: Run, changes: Changes, mayAct: boolean): Html => {
+const reviewColumns = (run: ClaudeRun, changes: RepositoryChanges, mayAct: boolean): Html => {
   const { files } = changes
   const mayFinish = mayAct && run.endedAt !== undefined
   const diffs = html`<form method="post" action="${paths.claudeAction(run.id, 'resume')}" class="claude-new">${files.map((file, i) => fileOf(file, i, files.length, mayFinish))}${mayFinish ? sendComments(run) : ''}</form>`
@@ -69,7 +69,7 @@ const reviewColumns = (run: Run, changes: Changes, mayAct: boolean): Html => {
   return html`<div class="columns aside"><div>${block('diffs', 'Files', diffs)}</div><div>${block('endings', 'Keep or discard', next)}</div></div>`
 }
 
-const sendComments = (run: Run): Html => {
+const sendComments = (run: ClaudeRun): Html => {
   const { value } = nextBudgetOf(run)
   return button({
     text: `Send the comments${run.options.isSubscription ? '' : `, for up to $${value}`}`,
@@ -79,7 +79,11 @@ const sendComments = (run: Run): Html => {
 }
 
 /** For the page of the run. `changes`: a text says why they cannot be shown. */
-export const changesPanel = (run: Run, changes: Changes | string, now: number): Html => {
+export const changesPanel = (
+  run: ClaudeRun,
+  changes: RepositoryChanges | string,
+  now: number,
+): Html => {
   const review = html`<a href="${paths.claudeChanges(run.id)}">Review</a>`
   const frame = { ...stored, id: 'changes', title: 'Changes', now, action: review }
   if (typeof changes === 'string') return panel({ ...frame, body: nothing(shown(changes)) })
@@ -91,7 +95,7 @@ export const changesPanel = (run: Run, changes: Changes | string, now: number): 
   return panel({ ...frame, count: factsOf(changes), body })
 }
 
-const factsOf = ({ files, branch }: Changes): string => {
+const factsOf = ({ files, branch }: RepositoryChanges): string => {
   const sum = (key: 'added' | 'removed') => files.reduce((total, file) => total + file[key], 0)
   return `${count(files.length, 'file')}, +${sum('added')} −${sum('removed')}${branch ? `, on ${shown(branch)}` : ''}`
 }
@@ -118,7 +122,7 @@ const lineOf = (line: DiffLine): Html =>
 `
 
 /** The default branch is never proposed. */
-const branchField = (id: string, run: Run, branch: string): Html =>
+const branchField = (id: string, run: ClaudeRun, branch: string): Html =>
   field({
     id,
     name: 'branch',
@@ -128,7 +132,10 @@ const branchField = (id: string, run: Run, branch: string): Html =>
     required: true,
   })
 
-const endings = (run: Run, { branch, commit, isCommitted, outcome }: Changes): Html => {
+const endings = (
+  run: ClaudeRun,
+  { branch, commit, isCommitted, outcome }: RepositoryChanges,
+): Html => {
   const patch = linkButton({
     text: 'Download as a patch',
     href: paths.claudeChanges(run.id, 'patch'),

@@ -5,7 +5,9 @@ import { paths } from '../../lib/base/urls.ts'
 import type { LoginStatus } from '../../lib/workspaces/agents/login.ts'
 import type { ClaudeTarget } from '../../lib/workspaces/agents/types.ts'
 
-export type Login = Pick<ClaudeTarget, 'name' | 'settings'> & { login: LoginStatus | undefined }
+export type ClaudeLoginView = Pick<ClaudeTarget, 'name' | 'settings'> & {
+  login: LoginStatus | undefined
+}
 
 const WITHOUT_SUBSCRIPTION = {
   relay: 'API key, relayed by Jarvis',
@@ -14,7 +16,7 @@ const WITHOUT_SUBSCRIPTION = {
 }
 
 export const loginLine = (
-  { name, settings: { auth }, login }: Login,
+  { name, settings: { auth }, login }: ClaudeLoginView,
   now: number,
 ): { text: string; href: string; isFine: boolean } => {
   if (auth !== 'login') {

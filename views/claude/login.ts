@@ -8,13 +8,13 @@ import { head, type PageBody, pairs } from '../cluster/page-header.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { button, linkButton } from '../components/button.ts'
 import { field } from '../components/field.ts'
-import { glyph, type State } from '../components/icons.ts'
+import { glyph, type StateSign } from '../components/icons.ts'
 import { panel } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import { stored } from './state.ts'
 
-export type LoginPage = {
+export type ClaudeLoginPage = {
   now: number
   timeZone: string
   environment: string
@@ -26,7 +26,7 @@ export type LoginPage = {
   mistake?: string | undefined
 }
 
-export const loginPage = (m: LoginPage): PageBody => ({
+export const loginPage = (m: ClaudeLoginPage): PageBody => ({
   title: 'Log in',
   body: html`${head([{ text: 'Claude Code', href: paths.claude() }, { text: 'Log in' }], { title: 'Log in to Claude', facts: [shown(m.environment)] })}
 <div class="columns"><div>${panel({
@@ -62,7 +62,7 @@ const EVENTS: Record<LoginEntry['event'], string> = {
   warned: 'Expiry warning sent',
 }
 
-const historyPanel = (m: LoginPage): Html =>
+const historyPanel = (m: ClaudeLoginPage): Html =>
   panel({
     ...stored,
     id: 'history',
@@ -73,19 +73,19 @@ const historyPanel = (m: LoginPage): Html =>
     ),
   })
 
-const signOf = ({ status }: LoginPage): [State, string] =>
+const signOf = ({ status }: ClaudeLoginPage): [StateSign, string] =>
   status.isLoggedIn ? ['proven', 'logged in'] : ['off', 'not logged in']
 
-export const loginText = (m: LoginPage): string => {
+export const loginText = (m: ClaudeLoginPage): string => {
   const { isLoggedIn, expiresAt } = m.status
   if (!isLoggedIn) return `${shown(m.environment)} is not logged in.`
   return `${shown(m.environment)} is logged in${expiresAt === undefined ? '' : ` until ${whenOf(expiresAt, m)}`}.`
 }
 
-const step = (m: LoginPage, value: 'begin' | 'finish' | 'cancel', inside: Html): Html =>
+const step = (m: ClaudeLoginPage, value: 'begin' | 'finish' | 'cancel', inside: Html): Html =>
   html`<form method="post" action="${paths.claudeLogin()}" class="claude-new"><input type="hidden" name="environment" value="${m.environment}"><input type="hidden" name="step" value="${value}">${inside}</form>`
 
-const beginForm = (m: LoginPage): Html =>
+const beginForm = (m: ClaudeLoginPage): Html =>
   m.isDemo
     ? html`<p class="note">The simulated Claude Code needs no login. On your cluster, you get a link to Anthropic here and bring its code back.</p>`
     : step(
@@ -94,12 +94,12 @@ const beginForm = (m: LoginPage): Html =>
         html`<p class="note">You get a link to Anthropic. Open it on any device, then bring the code back here.</p>${button({ text: 'Get a link', kind: 'primary' })}`,
       )
 
-const codeForm = (m: LoginPage, link: string): Html =>
+const codeForm = (m: ClaudeLoginPage, link: string): Html =>
   html`<p><a href="${link}" target="_blank" rel="noopener noreferrer">Open Anthropic’s login page</a>, log in, and copy the code that it shows. The link works for ten minutes.</p>
 ${step(m, 'finish', html`${field({ id: 'code', name: 'code', label: 'Code', mono: true, required: true, autocomplete: 'off' })}${button({ text: 'Log in', kind: 'primary' })}`)}
 ${step(m, 'cancel', button({ text: 'Cancel' }))}`
 
-export const loginJson = (m: LoginPage) => ({
+export const loginJson = (m: ClaudeLoginPage) => ({
   environment: m.environment,
   isLoggedIn: m.status.isLoggedIn,
   expires: m.status.expiresAt === undefined ? null : new Date(m.status.expiresAt).toISOString(),

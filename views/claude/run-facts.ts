@@ -2,7 +2,7 @@
 import { html } from 'hono/html'
 import { agentOf } from '../../lib/base/agents.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { type Pair, pairs } from '../cluster/page-header.ts'
+import { type HeaderFact, pairs } from '../cluster/page-header.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { glyph, icon } from '../components/icons.ts'
 import { graph } from '../components/line-chart.ts'
@@ -48,7 +48,7 @@ const costPanel = (m: RunPage): Html => {
   const { isSubscription } = run.options
   const unrelayed = inTerminal ? 'not in a terminal' : 'by Claude Code, at the end'
   const counted = isRelayed ? 'by Jarvis, with each answer' : unrelayed
-  const rows: Pair[] = [
+  const rows: HeaderFact[] = [
     ['Counted', isSubscription ? 'not at all, because your subscription pays' : counted],
     ['Model', shown(model, `the default for ${agentOf(run.options).name}`)],
   ]
@@ -96,7 +96,7 @@ const rightsPanel = ({ run, environment, now }: RunPage): Html | '' => {
 
 const aboutPanel = (m: RunPage): Html => {
   const { environment, options, startedAt, startedBy, endedAt } = m.run
-  const rows: Pair[] = [
+  const rows: HeaderFact[] = [
     ['Agent', agentOf(options).name],
     ['Environment', html`<a href="${paths.environment(environment)}">${shown(environment)}</a>`],
     ['Folder', html`<code>${shown(options.folder)}</code>`],

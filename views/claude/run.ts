@@ -3,14 +3,14 @@ import { html } from 'hono/html'
 import { agentOf } from '../../lib/base/agents.ts'
 import { bytes, count, duration, timeOfDay } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Changes } from '../../lib/workspaces/agents/review.ts'
-import type { AskedQuestion, Step } from '../../lib/workspaces/agents/steps.ts'
-import type { Run, Spending } from '../../lib/workspaces/agents/types.ts'
+import type { RepositoryChanges } from '../../lib/workspaces/agents/review.ts'
+import type { AskedQuestion, ClaudeStep } from '../../lib/workspaces/agents/steps.ts'
+import type { ClaudeRun, Spending } from '../../lib/workspaces/agents/types.ts'
 import { nothing } from '../cluster/loaded.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { button } from '../components/button.ts'
 import { field } from '../components/field.ts'
-import { glyph, type State } from '../components/icons.ts'
+import { glyph, type StateSign } from '../components/icons.ts'
 import { markdown } from '../components/markdown.ts'
 import { panel } from '../components/panel.ts'
 import { iso } from '../components/panel-frame.ts'
@@ -37,8 +37,8 @@ import {
 export type RunPage = {
   now: number
   timeZone: string
-  run: Run
-  steps: readonly Step[]
+  run: ClaudeRun
+  steps: readonly ClaudeStep[]
   charges: readonly Spending[]
   questions: readonly AskedQuestion[]
   /** Undefined if it was deleted. */
@@ -53,7 +53,7 @@ export type RunPage = {
 const SHOWN_STEPS = 200
 
 /** `changes`: a text says why they cannot be shown. */
-export const runPage = (m: RunPage, changes: Changes | string): PageBody => {
+export const runPage = (m: RunPage, changes: RepositoryChanges | string): PageBody => {
   const { run } = m
   const [state, label] = signOf(run)
   const took = duration(((run.endedAt ?? m.now) - run.startedAt) / 1000)
@@ -76,7 +76,7 @@ ${run.endedAt === undefined ? html`${updating(newer)}<noscript><p><a href="${pat
   }
 }
 
-const describeCost = (run: Run): string =>
+const describeCost = (run: ClaudeRun): string =>
   run.options.isSubscription
     ? 'on your subscription'
     : `${costOf(run)} of ${usd(run.options.budgetUsd)}`
@@ -94,7 +94,7 @@ const mainAction = ({ run, mayAct, mayTakeOver, environment }: RunPage): Html | 
 }
 
 /** The result repeats Claude's last paragraph, which is shown once. */
-const outcomeOf = (run: Run, last: Step | undefined): Html | '' => {
+const outcomeOf = (run: ClaudeRun, last: ClaudeStep | undefined): Html | '' => {
   if (run.options.inTerminal && !run.endedAt)
     return html`<p>The session is open in <a href="${paths.terminals()}">a terminal</a>.</p>`
   if (!run.text) return last || run.endedAt ? '' : nothing('No output yet.')
@@ -117,7 +117,7 @@ ${outcomeOf(run, steps.at(-1))}${m.next ? html`<p role="status">The work continu
   })
 }
 
-const stepSigns: Record<'running' | 'done' | 'failed', [State, string]> = {
+const stepSigns: Record<'running' | 'done' | 'failed', [StateSign, string]> = {
   running: ['working', 'running'],
   done: ['proven', 'done'],
   failed: ['failed', 'failed'],
@@ -129,7 +129,7 @@ const timeOf = (at: number | undefined, { timeZone }: RunPage): Html | '' =>
     : html`<time class="fig" datetime="${iso(at)}">${timeOfDay(at, timeZone)}</time>`
 
 /** Without the wait for a person; empty under a second. */
-const tookOf = ({ at, endedAt, decision }: Extract<Step, { kind: 'tool' }>): string => {
+const tookOf = ({ at, endedAt, decision }: Extract<ClaudeStep, { kind: 'tool' }>): string => {
   if (at === undefined || endedAt === undefined) return ''
   const seconds = (endedAt - Math.max(at, decision?.at ?? at)) / 1000
   return seconds < 1 ? '' : duration(seconds)
@@ -153,13 +153,13 @@ const recap = (m: RunPage): Html | '' => {
 }
 
 /** Output is open only for what failed. */
-const stepItem = (step: Step, m: RunPage): Html => {
+const stepItem = (step: ClaudeStep, m: RunPage): Html => {
   if (step.kind === 'said')
     return html`<li class="claude-said">${timeOf(step.at, m)}<div class="prose">${markdown(step.text)}</div></li>\n`
   if (step.kind === 'left-out')
     return html`<li class="note">An output of ${bytes(step.bytes)} is too long to be shown.</li>\n`
   const { verb, target, state, result, decision } = step
-  const sign: [State, string] =
+  const sign: [StateSign, string] =
     m.run.endedAt && state === 'running' ? ['off', 'not finished'] : stepSigns[state]
   const output = shownLines(result).slice(0, 8000)
   const isShort = output.length <= 40 && !output.includes('\n')
@@ -171,13 +171,13 @@ const stepItem = (step: Step, m: RunPage): Html => {
 `
 }
 
-const messageForm = ({ id, queued, options }: Run): Html | '' =>
+const messageForm = ({ id, queued, options }: ClaudeRun): Html | '' =>
   options.inTerminal
     ? ''
     : html`${queued ? html`<p class="note" role="status">This waits for the end of the run: ${shown(queued.text)}</p>` : ''}<form method="post" action="${paths.claudeAction(id, 'resume')}" class="claude-new" id="message-${id}" hx-morph-skip>
 <div class="field"><label for="message">Tell ${agentOf(options).shortName} what to do afterwards</label><textarea id="message" name="prompt" class="input" rows="2" required></textarea></div>${button({ text: 'Queue the message' })}</form>`
 
-const nextForm = (run: Run): Html => {
+const nextForm = (run: ClaudeRun): Html => {
   const { isRaised, value } = nextBudgetOf(run)
   return html`<form method="post" action="${paths.claudeAction(run.id, 'resume')}" class="claude-new">
 <div class="field"><label for="next-prompt">Tell ${agentOf(run.options).shortName} what to do next</label><textarea id="next-prompt" name="prompt" class="input" rows="2">${run.queued?.text}</textarea></div>
@@ -198,7 +198,7 @@ export const runText = (m: RunPage): string => {
   ].join('\n')
 }
 
-const stepText = (step: Step): string => {
+const stepText = (step: ClaudeStep): string => {
   if (step.kind === 'said') return shownLines(step.text)
   if (step.kind === 'left-out') return `(${bytes(step.bytes)} of output left out)`
   return `${stepSigns[step.state][1].padEnd(8)} ${shown(step.verb)} ${shown(step.target)}`

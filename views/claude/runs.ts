@@ -5,7 +5,7 @@ import { count, duration } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { LoginStatus } from '../../lib/workspaces/agents/login.ts'
 import type { AskedQuestion } from '../../lib/workspaces/agents/steps.ts'
-import type { ClaudeTarget, Run } from '../../lib/workspaces/agents/types.ts'
+import type { ClaudeRun, ClaudeTarget } from '../../lib/workspaces/agents/types.ts'
 import { filterForm, formLinks } from '../cluster/filters.ts'
 import { nothing } from '../cluster/loaded.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
@@ -36,7 +36,7 @@ import {
 export type RunsPage = {
   now: number
   timeZone: string
-  runs: readonly Run[]
+  runs: readonly ClaudeRun[]
   questions: readonly AskedQuestion[]
   hasOlder: boolean
   targets: readonly Listed[]
@@ -175,7 +175,7 @@ const runsBody = (m: RunsPage): Html => {
       label: 'State',
       choices: Object.keys(signs),
       chosen: state,
-      words: (one: string) => signs[one as Run['state']][1],
+      words: (one: string) => signs[one as ClaudeRun['state']][1],
     },
     {
       name: 'days',
@@ -214,7 +214,7 @@ ${agent.isInteractive ? '' : html`<p class="note">${agent.name} works here. It c
 }
 
 const table = (m: Pick<RunsPage, 'now' | 'timeZone'>) =>
-  createTable<Run>({
+  createTable<ClaudeRun>({
     class: 'plain',
     columns: [
       { key: 'sign', head: 'State', text: (r) => signOf(r)[1], html: (r) => glyph(...signOf(r)) },

@@ -3,9 +3,9 @@ import { html } from 'hono/html'
 import { agentOf } from '../../lib/base/agents.ts'
 import { DASH } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { ClaudeTarget, Question, Run } from '../../lib/workspaces/agents/types.ts'
+import type { ClaudeQuestion, ClaudeRun, ClaudeTarget } from '../../lib/workspaces/agents/types.ts'
 import { type Button, button } from '../components/button.ts'
-import type { State } from '../components/icons.ts'
+import type { StateSign } from '../components/icons.ts'
 import { iso, isoOr } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
@@ -21,7 +21,11 @@ export const stored = { limit: Number.POSITIVE_INFINITY, state: 'fresh' } as con
 export const updating = (href: string, part?: string): Html => updatingOn('runs', href, part)
 
 /** Changes with everything that the page of a run shows, and once a minute. */
-export const versionOf = (run: Run, questions: readonly Question[], now: number): string =>
+export const versionOf = (
+  run: ClaudeRun,
+  questions: readonly ClaudeQuestion[],
+  now: number,
+): string =>
   [
     run.state,
     run.readBytes,
@@ -31,17 +35,21 @@ export const versionOf = (run: Run, questions: readonly Question[], now: number)
     Math.floor(now / 60_000),
   ].join('_')
 
-export const actionForm = (run: Run, action: 'stop' | 'remove' | 'terminal', label: Button): Html =>
+export const actionForm = (
+  run: ClaudeRun,
+  action: 'stop' | 'remove' | 'terminal',
+  label: Button,
+): Html =>
   html`<form method="post" action="${paths.claudeAction(run.id, action)}">${button(label)}</form>`
 
-export const MODES: Record<Run['options']['mode'], string> = {
+export const MODES: Record<ClaudeRun['options']['mode'], string> = {
   manual: 'Asks first',
   acceptEdits: 'Edits files without asking',
   plan: 'Makes a plan first',
   dontAsk: 'Denies instead of asking',
 }
 
-export const signs: Record<Run['state'], [State, string]> = {
+export const signs: Record<ClaudeRun['state'], [StateSign, string]> = {
   starting: ['working', 'starts'],
   working: ['working', 'works'],
   waiting: ['attention', 'needs you'],
@@ -54,28 +62,29 @@ export const signs: Record<Run['state'], [State, string]> = {
   interrupted: ['off', 'stopped'],
   lost: ['failed', 'lost'],
 }
-export const signOf = ({ state }: Pick<Run, 'state'>) => signs[state]
+export const signOf = ({ state }: Pick<ClaudeRun, 'state'>) => signs[state]
 
 export const usd = (amount: number): string => `$${amount.toFixed(2)}`
 
 /** Without the relay, only the last event of a run tells what it cost. */
-export const isCostKnown = (run: Run): boolean => run.options.isRelayed === true || run.usd > 0
-export const costOf = (run: Run): string => (isCostKnown(run) ? usd(run.usd) : DASH)
+export const isCostKnown = (run: ClaudeRun): boolean =>
+  run.options.isRelayed === true || run.usd > 0
+export const costOf = (run: ClaudeRun): string => (isCostKnown(run) ? usd(run.usd) : DASH)
 
 /** What a resume may spend unless a person says otherwise: the rest, or the budget again if none is left. */
-export const nextBudgetOf = ({ options, usd, state }: Run) => {
+export const nextBudgetOf = ({ options, usd, state }: ClaudeRun) => {
   const rest = options.budgetUsd - usd
   const isRaised = state === 'budget' || rest < 0.01
   return { isRaised, value: (isRaised ? options.budgetUsd : rest).toFixed(2) }
 }
 
 /** The first line of the task. */
-export const titleOf = ({ options }: Pick<Run, 'options'>): string => {
+export const titleOf = ({ options }: Pick<ClaudeRun, 'options'>): string => {
   const [line = ''] = options.prompt.split('\n')
   return shown(line.length > 90 ? `${line.slice(0, 89)}…` : line)
 }
 
-export const questionJson = (q: Question) => ({
+export const questionJson = (q: ClaudeQuestion) => ({
   run: q.run,
   id: q.request,
   tool: shown(q.tool),
@@ -87,7 +96,7 @@ export const questionJson = (q: Question) => ({
     : null,
 })
 
-export const runJson = (run: Run) => ({
+export const runJson = (run: ClaudeRun) => ({
   id: run.id,
   environment: shown(run.environment),
   agent: agentOf(run.options).id,

@@ -9,7 +9,7 @@ import { taskTypeWords } from '../components/task-types.ts'
 import type { Html } from '../layout.ts'
 import { historyOf } from '../panels/history.ts'
 import type { EventLine } from '../panels/types.ts'
-import type { Mark } from './graphs.ts'
+import type { GraphMark } from './graphs.ts'
 import { dayOf } from './time-range.ts'
 
 type Moment = { now: number; timeZone: string }
@@ -71,7 +71,7 @@ const shorts: Short = {
     e.outcome === 'failed' ? `${taskTypeWords(e.type).slice(0, 20)} failed` : undefined,
 }
 
-export const marksOf = (events: readonly EventLine[], timeZone: string): Mark[] =>
+export const marksOf = (events: readonly EventLine[], timeZone: string): GraphMark[] =>
   events.flatMap((e) => {
     const words = (
       shorts[e.kind as keyof Events] as ((p: unknown) => string | undefined) | undefined

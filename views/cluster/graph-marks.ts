@@ -3,7 +3,7 @@
 import { cut } from '../../lib/base/output/columns.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Points } from '../components/sparkline.ts'
-import type { Mark, Past } from './graphs.ts'
+import type { GraphMark, Past } from './graphs.ts'
 
 type Gap = { from: number; to: number; ms: number }
 
@@ -27,7 +27,7 @@ export const gapsOf = ({ step }: Past, points: Points): Gap[] => {
 const LONGEST_LABEL = 24
 
 /** Every event has a line; where labels would overlap, only the newest is written. */
-export const marksIn = ({ from, to }: Past, marks: readonly Mark[]) => {
+export const marksIn = ({ from, to }: Past, marks: readonly GraphMark[]) => {
   let written = 2
   return [...marks]
     .filter(({ at }) => at >= from && at <= to)

@@ -59,7 +59,7 @@ export type Past = {
 }
 
 /** An event, as a line in the graph. */
-export type Mark = { at: number; text: string }
+export type GraphMark = { at: number; text: string }
 
 export type Curve = {
   id: string
@@ -88,7 +88,7 @@ export const networkCurve: Curve = {
 /** What a page with graphs loads. */
 export const graphAssets = ['graphs.css', 'graph-cursor.js'] as const
 
-export const curvePanel = (past: Past, c: Curve, marks: readonly Mark[], m: Moment): Html => {
+export const curvePanel = (past: Past, c: Curve, marks: readonly GraphMark[], m: Moment): Html => {
   const all = c.series.map(({ key }) => past.series[key] ?? [])
   const known = all.some((points) => points.some((v) => v !== null))
   const shape = { id: c.id, title: c.title, now: m.now, limit: PAGE_LIMIT_MS }
@@ -107,7 +107,7 @@ export const curvePanel = (past: Past, c: Curve, marks: readonly Mark[], m: Mome
 type Moment = { now: number; timeZone: string }
 
 /** The figure and the graph without a panel around them. */
-export const curveBody = (past: Past, c: Curve, marks: readonly Mark[], m: Moment): Html => {
+export const curveBody = (past: Past, c: Curve, marks: readonly GraphMark[], m: Moment): Html => {
   const all = c.series.map(({ key }) => past.series[key] ?? [])
   const top = topOf(c, all)
   const gaps = gapsOf(

@@ -15,7 +15,7 @@ import { updating } from '../live/updating.ts'
 import { PAGE_LIMIT_MS } from './loaded.ts'
 
 /** The actions that the tools offer for a guest. */
-export type ActionStore = {
+export type GuestActionsView = {
   /** With its site: `berlin:303`. */
   vmid: string
   name: string
@@ -88,16 +88,16 @@ const order: GuestAction[] = [
 
 type Moment = { now: number; timeZone: string }
 
-type Offer = ActionStore['offers'][number]
+type Offer = GuestActionsView['offers'][number]
 
 const POWER: GuestAction[] = ['reboot', 'shutdown', 'start']
 const OTHERS = order.filter((verb) => !POWER.includes(verb))
 
-const offersOf = (d: ActionStore, verbs: GuestAction[]): Offer[] =>
+const offersOf = (d: GuestActionsView, verbs: GuestAction[]): Offer[] =>
   verbs.flatMap((verb) => d.offers.filter((offer) => offer.verb === verb))
 
 /** For the head of the page. */
-export const powerButtons = (d: ActionStore): Html[] =>
+export const powerButtons = (d: GuestActionsView): Html[] =>
   offersOf(d, POWER).map(({ verb, tier, whyNot }) =>
     whyNot === undefined
       ? guestForm(
@@ -122,7 +122,7 @@ export const powerButtons = (d: ActionStore): Html[] =>
   )
 
 /** The running action, or why none of the power buttons works. */
-export const powerNote = (d: ActionStore): Html | '' => {
+export const powerNote = (d: GuestActionsView): Html | '' => {
   if (d.busy) return underWay(d.vmid, d.busy)
   const offers = offersOf(d, POWER)
   if (offers.length === 0 || offers.some(({ whyNot }) => whyNot === undefined)) return ''
@@ -130,7 +130,7 @@ export const powerNote = (d: ActionStore): Html | '' => {
   return html`<p class="note">${[...reasons].join(' ')}</p>`
 }
 
-export const actionsPanel = (d: ActionStore, m: Moment): Html =>
+export const actionsPanel = (d: GuestActionsView, m: Moment): Html =>
   panel({
     id: 'actions',
     title: 'Actions',
@@ -145,7 +145,7 @@ export const actionsPanel = (d: ActionStore, m: Moment): Html =>
 const underWay = (vmid: string, busy: string) =>
   html`<p class="under-way" role="status">${glyph('working')} It is ${shown(busy)}.</p>${updating('actions', paths.guest(vmid))}`
 
-const formOf = ({ vmid }: ActionStore, verb: GuestAction): Html => {
+const formOf = ({ vmid }: GuestActionsView, verb: GuestAction): Html => {
   const { text, icon: name, danger } = labels[verb]
   return html`<form id="action-${verb}" method="post" action="${paths.guestAction(vmid, verb)}"><input type="hidden" name="next"
   value="${paths.guest(vmid)}">${button({ text, icon: name, kind: danger ? 'danger' : 'plain', asks: true })}</form>`
@@ -154,7 +154,7 @@ const formOf = ({ vmid }: ActionStore, verb: GuestAction): Html => {
 const disabledButton = (verb: GuestAction): Html =>
   html`<button class="btn" id="action-${verb}" disabled aria-describedby="action-${verb}-why">${icon(labels[verb].icon)}${labels[verb].text}</button>`
 
-const action = (d: ActionStore, { verb, tier, whyNot }: Offer, m: Moment): Html => {
+const action = (d: GuestActionsView, { verb, tier, whyNot }: Offer, m: Moment): Html => {
   const against = whyNot ?? nowhere(d, verb)
   return against === undefined
     ? html`<li>${formOf(d, verb)}<span>${fieldOf(d, verb, m)}${tier === 'YELLOW' ? '' : tierBadge(withoutPlan(tier))}${labels[verb].words}</span></li>`
@@ -162,7 +162,10 @@ const action = (d: ActionStore, { verb, tier, whyNot }: Offer, m: Moment): Html 
 }
 
 /** Why there is nothing to choose from. */
-const nowhere = ({ nodes = [], snapshots }: ActionStore, verb: GuestAction): string | undefined => {
+const nowhere = (
+  { nodes = [], snapshots }: GuestActionsView,
+  verb: GuestAction,
+): string | undefined => {
   if (verb === 'migrate' && nodes.length === 0) return 'No other node is online.'
   if (verb === 'rollback' && !snapshots) return 'Its snapshots cannot be read now.'
   if (verb === 'rollback' && snapshots?.length === 0) return 'It has no snapshots.'
@@ -170,7 +173,7 @@ const nowhere = ({ nodes = [], snapshots }: ActionStore, verb: GuestAction): str
 }
 
 /** The form's field, beside the button. */
-const fieldOf = (d: ActionStore, verb: GuestAction, m: Moment): Html | '' => {
+const fieldOf = (d: GuestActionsView, verb: GuestAction, m: Moment): Html | '' => {
   const form = `action-${verb}`
   if (verb === 'snapshot')
     return html`<input class="input mono" form="${form}" name="name" value="${nameFor(m)}" aria-label="Name of the snapshot"
@@ -198,7 +201,7 @@ const choice = (
 const nameFor = ({ now, timeZone }: Moment): string =>
   `at-${dateTime(now, timeZone).slice(0, 16).replace(/[-:]/g, '').replace(' ', '-')}`
 
-export const actionLines = (d: ActionStore): string[] => [
+export const actionLines = (d: GuestActionsView): string[] => [
   ...(d.busy ? [`  It is ${shown(d.busy)}.`] : []),
   ...order.flatMap((verb) => {
     const offer = d.offers.find((o) => o.verb === verb)

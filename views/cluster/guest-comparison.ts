@@ -21,7 +21,7 @@ import { head, type PageBody } from './page-header.ts'
 import { type RangeName, rangeSwitch } from './time-range.ts'
 
 type Side = { guest: GuestState; past: Past }
-export type Comparison = {
+export type GuestComparisonView = {
   now: number
   timeZone: string
   /** Both over the same steps. */
@@ -41,7 +41,7 @@ const readings: [PastKey, string, Curve['kind']][] = [
 
 const nameOf = (g: GuestState) => `${guestRef(g)} ${cut(shown(g.name), 24)}`
 
-const graphsOf = ({ sides: [first, second] }: Comparison) =>
+const graphsOf = ({ sides: [first, second] }: GuestComparisonView) =>
   readings.map(([key, title, kind]): { past: Past; curve: Curve } => ({
     past: {
       ...first.past,
@@ -86,7 +86,7 @@ export const compareForm = (
 <span aria-hidden="true">Compare with</span><div class="field">${choice}</div>${button({ text: 'Compare' })}</form>`
 }
 
-export const comparisonPage = (m: Comparison): PageBody => {
+export const comparisonPage = (m: GuestComparisonView): PageBody => {
   const [
     {
       guest,
@@ -112,17 +112,17 @@ export const comparisonPage = (m: Comparison): PageBody => {
   }
 }
 
-const failuresOf = ({ sides }: Comparison) =>
+const failuresOf = ({ sides }: GuestComparisonView) =>
   sides.flatMap(({ guest, past }) =>
     past.failure ? [`${guestRef(guest)}: ${shown(past.failure)}`] : [],
   )
 
-export const comparisonText = (m: Comparison): string =>
+export const comparisonText = (m: GuestComparisonView): string =>
   [
     ...failuresOf(m),
     ...graphsOf(m).flatMap(({ past, curve }) => curveLines(past, [curve], m)),
   ].join('\n')
 
-export const comparisonJson = ({ sides }: Comparison) => ({
+export const comparisonJson = ({ sides }: GuestComparisonView) => ({
   guests: sides.map(({ guest: { vmid, name }, past }) => ({ vmid, name, history: pastJson(past) })),
 })

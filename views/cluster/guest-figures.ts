@@ -6,19 +6,19 @@ import type { Thresholds } from '../../lib/incidents/thresholds.ts'
 import { sparkline } from '../components/sparkline.ts'
 import type { Html } from '../layout.ts'
 import type { GuestRow } from '../panels/guest-row.ts'
-import type { Curve } from '../panels/types.ts'
-import { type Pair, pairs } from './page-header.ts'
+import type { LoadCurve } from '../panels/types.ts'
+import { type HeaderFact, pairs } from './page-header.ts'
 
 export type GuestFigures = {
   row: GuestRow
   thresholds: Thresholds
   /** The last hour, 0 to 1. */
-  hour: { cpu: Curve; memory: Curve }
+  hour: { cpu: LoadCurve; memory: LoadCurve }
 }
 
 export const guestFigures = (
   { row, hour, thresholds }: GuestFigures,
-  more: readonly Pair[] = [],
+  more: readonly HeaderFact[] = [],
 ): Html => {
   const { cores } = row.source
   const cpu = cores && row.is === 'running' ? `${row.cpu} of ${count(cores, 'core')}` : row.cpu

@@ -14,7 +14,7 @@ import type {
 import type { GuestState } from '../../lib/cluster/state/types.ts'
 import type { Thresholds } from '../../lib/incidents/thresholds.ts'
 import { iconButton } from '../components/button.ts'
-import { glyph, type State } from '../components/icons.ts'
+import { glyph, type StateSign } from '../components/icons.ts'
 import { use } from '../components/labels.ts'
 import { meter } from '../components/meter.ts'
 import { panel } from '../components/panel.ts'
@@ -142,7 +142,7 @@ export const containerWords = ({
     .filter(Boolean)
     .join(', ')
 
-const signOf = ({ state, health, isLooping }: GuestContainer): State => {
+const signOf = ({ state, health, isLooping }: GuestContainer): StateSign => {
   if (isLooping) return 'failed'
   if (state !== 'running') return 'off'
   return health === 'unhealthy' ? 'attention' : 'well'

@@ -17,7 +17,7 @@ import { type GuestRow, tagsOf } from '../panels/guest-row.ts'
 import type { EventLine } from '../panels/types.ts'
 import { feedOf } from './event-list.ts'
 import { type GuestFigures, guestFigures } from './guest-figures.ts'
-import type { Pair } from './page-header.ts'
+import type { HeaderFact } from './page-header.ts'
 
 export type GuestPane = GuestFigures &
   Moment & {
@@ -66,8 +66,8 @@ const actionForm = (
       }>${icon(verbLabels[verb].icon)}${verbLabels[verb].text}</button>`,
   )
 
-const factsOf = ({ source, backup, updates, guarded }: GuestRow): Pair[] => {
-  const facts: Pair[] = [
+const factsOf = ({ source, backup, updates, guarded }: GuestRow): HeaderFact[] => {
+  const facts: HeaderFact[] = [
     ['Disk', source.disk?.used ? use(source.disk) : ''],
     ['Backup age', backup],
     ['Updates', updates === undefined ? 'not known' : count(updates, 'package')],

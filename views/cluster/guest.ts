@@ -3,11 +3,11 @@
 import { html } from 'hono/html'
 import { age, bytes, count, duration } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
-import type { Owner } from '../../lib/base/ownership.ts'
+import type { Ownership } from '../../lib/base/ownership.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { jobWords } from '../../lib/cluster/backups/condition.ts'
-import type { Proposal } from '../../lib/cluster/checks/proposals.ts'
+import type { CheckProposal } from '../../lib/cluster/checks/proposals.ts'
 import type { GuestConfig } from '../../lib/cluster/proxmox/guest-decode.ts'
 import type { NetworkAddress, Snapshot, StorageContent } from '../../lib/cluster/proxmox/types.ts'
 import type {
@@ -24,7 +24,7 @@ import { deleteSnapshotForm } from '../backups/snapshots.ts'
 import type { JudgedCheck } from '../checks/state.ts'
 import { tag } from '../components/badge.ts'
 import { linkButton } from '../components/button.ts'
-import type { State } from '../components/icons.ts'
+import type { StateSign } from '../components/icons.ts'
 import { guestWords, reachWords } from '../components/labels.ts'
 import { panel } from '../components/panel.ts'
 import { iso } from '../components/panel-frame.ts'
@@ -47,7 +47,7 @@ import type { SiteUpdates } from '../updates/updates.ts'
 import { diskPanel, type MachineUsage, memoryPanel, proxmoxFact } from '../usage/machine.ts'
 import { feedOf, marksOf } from './event-list.ts'
 import { type Curve, curvePanel, graphAssets, networkCurve, type Past } from './graphs.ts'
-import { type ActionStore, actionsPanel, powerButtons, powerNote } from './guest-actions.ts'
+import { actionsPanel, type GuestActionsView, powerButtons, powerNote } from './guest-actions.ts'
 import { compareForm } from './guest-comparison.ts'
 import { configPairs } from './guest-config.ts'
 import { dependenciesPanel } from './guest-dependencies.ts'
@@ -55,14 +55,14 @@ import { foldedEditForm, type GuestEdit } from './guest-edit.ts'
 import { type InsideView, insidePanels } from './guest-inside.ts'
 import { logPanel } from './guest-log.ts'
 import { type Got, gotPanel, nothing, PAGE_LIMIT_MS, withDeferred } from './loaded.ts'
-import { head, type PageBody, type Pair, pairs } from './page-header.ts'
+import { type HeaderFact, head, type PageBody, pairs } from './page-header.ts'
 import { type Guarded, guardedFact } from './protected-badge.ts'
 import { rangeSwitch, whenOf } from './time-range.ts'
 
-export type BackupFile = StorageContent & {
+export type GuestBackupRow = StorageContent & {
   storage: string
   isSavedState?: boolean | undefined
-  owner?: Owner
+  owner?: Ownership
 }
 
 export type GuestPage = {
@@ -81,16 +81,16 @@ export type GuestPage = {
   storages?: readonly StorageState[] | undefined
   past: Past
   usage?: MachineUsage | undefined
-  actions: ActionStore
+  actions: GuestActionsView
   inside?: InsideView | undefined
   checks?: readonly JudgedCheck[] | undefined
   apps?: readonly Tile[] | undefined
   /** For admins only. */
-  proposals?: readonly Proposal[] | undefined
+  proposals?: readonly CheckProposal[] | undefined
   config: Got<GuestConfig>
   addresses: Got<NetworkAddress[]>
   snapshots: Got<Snapshot[]>
-  backups: Got<BackupFile[]>
+  backups: Got<GuestBackupRow[]>
   backup: BackupState | undefined
   protectedObject: Guarded
   problems: ObjectProblems
@@ -202,7 +202,7 @@ const consoleLink = ({ guest, mayOpenConsole }: GuestPage) =>
     ? linkButton({ text: 'Console', icon: 'terminal', href: paths.console(guestRef(guest)) })
     : ''
 
-const signOf = ({ guest: g, checks }: GuestPage): { state: State; label: string } => {
+const signOf = ({ guest: g, checks }: GuestPage): { state: StateSign; label: string } => {
   if (g.condition === 'running' && checks?.some(isFailing))
     return { state: 'failed', label: 'running, but a service is down' }
   if (g.condition === 'running') return { state: 'well', label: 'running' }
@@ -295,7 +295,7 @@ const settingsPanel = (m: GuestPage) =>
     title: 'Settings',
     now: m.now,
     body: (config) => {
-      const rows: Pair[] = configPairs(m.guest.kind, config)
+      const rows: HeaderFact[] = configPairs(m.guest.kind, config)
       // The addresses arrive later, and must not replace what is being typed into the form.
       return html`<div id="configuration">${pairs([...rows, ...addressPair(m)])}</div>${m.edit ? html`${foldedEditForm(m.edit)}${pointToProxmox(m)}` : ''}`
     },
@@ -306,7 +306,7 @@ const whyNoAddress = (message: string) =>
     ? 'Unknown. Run qemu-guest-agent in the VM and turn it on in its options in Proxmox.'
     : shown(message)
 
-const addressPair = ({ addresses, guest }: GuestPage): Pair[] => {
+const addressPair = ({ addresses, guest }: GuestPage): HeaderFact[] => {
   if (addresses.error)
     return guest.condition === 'running'
       ? [['Addresses', whyNoAddress(addresses.error.message)]]

@@ -4,9 +4,9 @@ import { html } from 'hono/html'
 import { count } from '../../lib/base/format.ts'
 import { cut } from '../../lib/base/output/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Result } from '../../lib/tools/types.ts'
+import type { ExecutorResult } from '../../lib/tools/types.ts'
 import { button } from '../components/button.ts'
-import { glyph, icon, type State } from '../components/icons.ts'
+import { glyph, icon, type StateSign } from '../components/icons.ts'
 import { panel } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
@@ -29,7 +29,7 @@ const verbButton = (verb: Together) =>
   html`<button class="btn${verb === 'stop' ? ' danger' : ''}" name="verb" value="${verb}">${icon(verbLabels[verb].icon)}${verbLabels[verb].text}</button>`
 
 /** What the action would mean for one guest; `whyNot` leaves the guest out. */
-export type Planned = {
+export type PlannedBulkAction = {
   /** With its site: `berlin:303`. */
   vmid: string
   label: string
@@ -37,7 +37,7 @@ export type Planned = {
   needsApproval?: boolean
 }
 
-const planWords = ({ whyNot, needsApproval }: Planned) => {
+const planWords = ({ whyNot, needsApproval }: PlannedBulkAction) => {
   if (whyNot) return `Left out: ${shown(whyNot)}`
   return needsApproval ? 'Needs its own approval' : 'Immediately'
 }
@@ -53,7 +53,11 @@ const backButton = (text: string): Html =>
   html`<a class="btn" href="${paths.guests()}" data-close>${text}</a>`
 
 /** One card for all selected guests. Nothing has run yet. */
-export const reviewPage = (verb: Together, plan: readonly Planned[], now: number): PageBody => {
+export const reviewPage = (
+  verb: Together,
+  plan: readonly PlannedBulkAction[],
+  now: number,
+): PageBody => {
   const { text } = verbLabels[verb]
   const included = plan.filter(({ whyNot }) => !whyNot)
   const title = `${text}: ${count(included.length, 'guest')}`
@@ -74,14 +78,14 @@ export type TogetherResult = {
   /** With its site: `berlin:303`. */
   vmid: string
   label: string
-  state: Result['state']
+  state: ExecutorResult['state']
   text: string
   next?: string | undefined
   approval?: number | undefined
   action?: number | undefined
 }
 
-const signs: Record<string, State> = {
+const signs: Record<string, StateSign> = {
   done: 'proven',
   warnings: 'attention',
   running: 'working',

@@ -9,27 +9,27 @@ import { cut } from '../../lib/base/output/columns.ts'
 import { describeProblem, problemSentences } from '../../lib/base/sentences/problem.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { CheckState } from '../../lib/cluster/checks/types.ts'
-import type { ClusterSnapshot, NodeState, Part } from '../../lib/cluster/state/types.ts'
+import type { ClusterSnapshot, NodeState, SourceStatus } from '../../lib/cluster/state/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import { describeDown } from '../checks/down.ts'
 import { moment } from '../components/labels.ts'
-import type { Lead } from '../components/navigation.ts'
+import type { HeadlineLead } from '../components/navigation.ts'
 import { shown } from '../components/safe-text.ts'
 import { signOfProblem } from '../panels/problem-signs.ts'
 
 /** The overall state; `unseen` = there is no current reading. */
-export type Tone = 'well' | 'attention' | 'lost' | 'unseen'
+export type HeadlineTone = 'well' | 'attention' | 'lost' | 'unseen'
 
 export type Sentence = {
   first: string
   rest: string
-  tone: Tone
+  tone: HeadlineTone
   /** The problem that `first` begins with. */
   problem?: PresentProblem | undefined
 }
 
 /** What the headline needs besides the cluster snapshot. */
-export type Besides = {
+export type HeadlineContext = {
   now: number
   timeZone: string
   /** The most urgent first. */
@@ -43,7 +43,7 @@ export type Besides = {
   waiting?: readonly unknown[] | undefined
 }
 
-type Headline = { sentence: string; rest: string; lead?: Lead }
+type Headline = { sentence: string; rest: string; lead?: HeadlineLead }
 
 /** Sentences of the second line. */
 const MOST = 3
@@ -56,14 +56,18 @@ type Parts = Pick<Sentence, 'tone' | 'problem'> & {
   otherAt?: number | undefined
 }
 
-export const sentenceOf = (snapshot: ClusterSnapshot, besides: Besides): Sentence => {
+export const sentenceOf = (snapshot: ClusterSnapshot, besides: HeadlineContext): Sentence => {
   const { first, rest, otherAt: _, ...state } = partsOf(snapshot, besides, MOST - 1)
   const calm = state.tone === 'well' ? 'Nothing needs your attention.' : ''
   return { ...state, first: joined([...first, calm]), rest: joined(rest) }
 }
 
 /** `named`: how many problems the second line names, before it counts the others. */
-export const partsOf = (snapshot: ClusterSnapshot, besides: Besides, named: number): Parts => {
+export const partsOf = (
+  snapshot: ClusterSnapshot,
+  besides: HeadlineContext,
+  named: number,
+): Parts => {
   const unseen = unseenOf(snapshot, besides)
   if (unseen) return withOwn(unseen, besides)
   const [worst, ...others] = (besides.problems ?? []).filter((p) => p.severity !== 'info')
@@ -93,7 +97,7 @@ export const partsOf = (snapshot: ClusterSnapshot, besides: Besides, named: numb
 }
 
 /** For the dashboard, whose incidents have the causes right below: it names the worst problem, and counts the others. */
-export const headlineOf = (snapshot: ClusterSnapshot, besides: Besides): Headline => {
+export const headlineOf = (snapshot: ClusterSnapshot, besides: HeadlineContext): Headline => {
   const { first, rest, problem } = sentenceOf(snapshot, besides)
   if (!problem) return { sentence: first, rest }
   const { length } = besides.problems!.filter(({ severity }) => severity !== 'info')
@@ -129,14 +133,14 @@ const saidOf = (problem: PresentProblem): string[] =>
 
 const toneOf = (
   worst: PresentProblem | undefined,
-  { waiting, stopped: stop, downChecks }: Besides,
-): Tone => {
+  { waiting, stopped: stop, downChecks }: HeadlineContext,
+): HeadlineTone => {
   if (worst?.severity === 'crit') return 'lost'
   return worst || downChecks?.length || waiting?.length || stop ? 'attention' : 'well'
 }
 
 /** STOP and a full disk matter also when the cluster cannot be seen. */
-const withOwn = (parts: Parts, besides: Besides): Parts => {
+const withOwn = (parts: Parts, besides: HeadlineContext): Parts => {
   const own = (besides.problems ?? []).filter((p) => p.object === 'jarvis').flatMap(saidOf)
   const rest = [
     ...parts.rest,
@@ -148,19 +152,19 @@ const withOwn = (parts: Parts, besides: Besides): Parts => {
   return { ...parts, rest }
 }
 
-const stopped = (besides: Besides): string =>
+const stopped = (besides: HeadlineContext): string =>
   besides.stopped ? 'STOP is pressed; no action runs.' : ''
 
-const stoppedBy = ({ stopped: stop, timeZone }: Besides): string =>
+const stoppedBy = ({ stopped: stop, timeZone }: HeadlineContext): string =>
   stop ? `By ${shown(stop.by)} at ${timeOfDay(stop.at, timeZone)}.` : ''
 
-const waitingFor = ({ waiting = [] }: Besides): string =>
+const waitingFor = ({ waiting = [] }: HeadlineContext): string =>
   waiting.length === 0
     ? ''
     : `${numberWord(waiting.length)} ${waiting.length === 1 ? 'approval is' : 'approvals are'} pending.`
 
 /** Why there is nothing current to say about the cluster. */
-const unseenOf = (snapshot: ClusterSnapshot, m: Besides): Parts | undefined => {
+const unseenOf = (snapshot: ClusterSnapshot, m: HeadlineContext): Parts | undefined => {
   const { resources, guests } = snapshot.parts
   const unseen = (first: string, ...rest: string[]): Parts => ({
     first: [first],
@@ -185,7 +189,7 @@ const unseenOf = (snapshot: ClusterSnapshot, m: Besides): Parts | undefined => {
     : unseen('No nodes found.')
 }
 
-const silent = ({ at, failure }: Part, { now, omitsAge }: Besides): Parts => {
+const silent = ({ at, failure }: SourceStatus, { now, omitsAge }: HeadlineContext): Parts => {
   const isRefused = failure?.kind === 'unauthorized' || failure?.kind === 'forbidden'
   return {
     first: [isRefused ? 'Proxmox rejects the API token.' : 'The cluster is not responding.'],

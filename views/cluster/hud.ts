@@ -5,7 +5,7 @@ import { type LiveName, type PanelName, panels, paths } from '../../lib/base/url
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import { appsSummary } from '../applications/summary.ts'
 import { linkButton } from '../components/button.ts'
-import { askForm, conversationLog, type LogView } from '../components/chat-turn.ts'
+import { askForm, type ChatLogView, conversationLog } from '../components/chat-turn.ts'
 import { hud } from '../components/navigation.ts'
 import { panel, says } from '../components/panel.ts'
 import { drawRing } from '../jarvis/ring.ts'
@@ -51,16 +51,16 @@ export const narrowedBlocks = [
 ] as const satisfies LiveName[]
 
 /** Logs the error of a panel that failed to render and returns its number. */
-export type Broken = (name: PanelName, error: unknown) => string
+export type PanelErrorLogger = (name: PanelName, error: unknown) => string
 
-export type Besides = {
+export type HudContext = {
   /** A function, so that its failure breaks only its own panel. */
   briefing(): BriefingView
   /** The strip of the open terminals, or `closed` if the viewer could open one. */
   terminal?: Html | 'closed' | undefined
   missing?: readonly MissingPart[]
   /** The viewer's newest conversation. */
-  conversation?: LogView | undefined
+  conversation?: ChatLogView | undefined
 }
 
 const terminalButton = linkButton({ text: 'Terminal', icon: 'terminal', href: paths.terminals() })
@@ -68,8 +68,8 @@ const terminalButton = linkButton({ text: 'Terminal', icon: 'terminal', href: pa
 export const hudPage = (
   snapshot: ClusterSnapshot,
   extra: PanelData,
-  broken: Broken,
-  { briefing, terminal, conversation, missing = [] }: Besides,
+  broken: PanelErrorLogger,
+  { briefing, terminal, conversation, missing = [] }: HudContext,
 ): Html => {
   const attempt = (name: PanelName, html: () => Html): Html => {
     try {
@@ -107,7 +107,7 @@ export const hudPage = (
 }
 
 /** The form is outside of the part that the stream replaces, so that a draft is never lost. */
-const conversationPanel = (log: LogView, now: number): Html =>
+const conversationPanel = (log: ChatLogView, now: number): Html =>
   panel({
     id: 'panel-conversation',
     title: 'Chat',

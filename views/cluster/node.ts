@@ -6,15 +6,15 @@ import { age, bytes, count, duration, percent } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Disk } from '../../lib/cluster/proxmox/nodes.ts'
-import type { NodeStatus, Service } from '../../lib/cluster/proxmox/types.ts'
+import type { PhysicalDisk } from '../../lib/cluster/proxmox/nodes.ts'
+import type { NodeService, NodeStatus } from '../../lib/cluster/proxmox/types.ts'
 import type { GuestState, NodeState, StorageState } from '../../lib/cluster/state/types.ts'
 import type { Thresholds } from '../../lib/incidents/thresholds.ts'
 import { appsPanel } from '../applications/of-machine.ts'
 import type { Tile } from '../applications/tiles.ts'
 import { tierBadge } from '../components/badge.ts'
 import { button, linkButton } from '../components/button.ts'
-import { glyph, type State } from '../components/icons.ts'
+import { glyph, type StateSign } from '../components/icons.ts'
 import { guestWords, part, reachWords, use } from '../components/labels.ts'
 import { panel } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
@@ -22,14 +22,14 @@ import { type ChangeList, changesPanel, listChangeAssets } from '../incidents/ch
 import { keptNotesPanel } from '../incidents/kept-notes.ts'
 import { type ObjectProblems, problemsPanel, worstSign } from '../incidents/object-problems.ts'
 import type { Html } from '../layout.ts'
-import type { Signs } from '../panels/problem-signs.ts'
+import type { ProblemSigns } from '../panels/problem-signs.ts'
 import type { EventLine } from '../panels/types.ts'
 import { diskPanel, type MachineUsage, memoryPanel, proxmoxFact } from '../usage/machine.ts'
 import { marksOf } from './event-list.ts'
 import { type Curve, curvePanel, graphAssets, networkCurve, type Past } from './graphs.ts'
 import { eventsPanel } from './guest.ts'
 import { type Got, gotPanel, nothing, PAGE_LIMIT_MS, withDeferred } from './loaded.ts'
-import { head, type PageBody, type Pair, pairs } from './page-header.ts'
+import { type HeaderFact, head, type PageBody, pairs } from './page-header.ts'
 import { type Guarded, guardedFact } from './protected-badge.ts'
 import { rangeSwitch } from './time-range.ts'
 
@@ -37,7 +37,7 @@ export type NodePage = {
   now: number
   timeZone: string
   node: NodeState
-  signs: Signs
+  signs: ProblemSigns
   thresholds: Thresholds
   /** Time of the last good reading; undefined = none yet. */
   at: number | undefined
@@ -48,8 +48,8 @@ export type NodePage = {
   past: Past
   usage?: MachineUsage | undefined
   status: Got<NodeStatus>
-  services: Got<Service[]>
-  disks: Got<Disk[]>
+  services: Got<NodeService[]>
+  disks: Got<PhysicalDisk[]>
   protectedObject: Guarded
   problems: ObjectProblems
   events: EventLine[]
@@ -117,7 +117,7 @@ export const nodePage = (m: NodePage): PageBody => {
   return withDeferred(page, { services: m.services, disks: m.disks })
 }
 
-const signOf = (n: NodeState): { state: State; label: string } =>
+const signOf = (n: NodeState): { state: StateSign; label: string } =>
   n.reach === 'online'
     ? { state: 'well', label: 'online' }
     : n.reach === 'offline'
@@ -170,7 +170,7 @@ const machinePanel = (m: NodePage) =>
     title: 'Machine',
     now: m.now,
     body: (s) => {
-      const rows: Pair[] = [...machinePairs(s), ...warmthPairs(m.node)]
+      const rows: HeaderFact[] = [...machinePairs(s), ...warmthPairs(m.node)]
       return pairs(m.node.mac ? [...rows, ['Wake-on-LAN', shown(m.node.mac)]] : rows)
     },
   })
@@ -240,7 +240,7 @@ ${m.guests.map((g) => {
 })}</tbody></table>`,
   })
 
-const guestSign = (g: GuestState): State =>
+const guestSign = (g: GuestState): StateSign =>
   g.condition === 'running' ? 'well' : g.condition === 'stopped' ? 'off' : 'unknown'
 
 const storagesPanel = (m: NodePage) =>
@@ -263,7 +263,7 @@ ${m.storages.map(
 const ALWAYS_NEEDED = ['pve-cluster', 'pvedaemon', 'pveproxy', 'pvestatd']
 
 /** A service that should run and does not. */
-export const isFailing = (s: Service): boolean =>
+export const isFailing = (s: NodeService): boolean =>
   s.state !== 'running' &&
   s.active !== 'active' &&
   (s.active !== 'inactive' || ALWAYS_NEEDED.includes(s.service))
@@ -292,7 +292,7 @@ ${[...list]
   )}</tbody></table></details>`,
   })
 
-const summaryOf = (list: Service[]): string => {
+const summaryOf = (list: NodeService[]): string => {
   const bad = list.filter(isFailing)
   return bad.length === 0
     ? 'No service has failed.'
@@ -317,9 +317,9 @@ ${list.map(
 )}</tbody></table>`,
   })
 
-const isHealthy = (d: Disk) => /^(PASSED|OK|UNKNOWN)$/i.test(d.health)
+const isHealthy = (d: PhysicalDisk) => /^(PASSED|OK|UNKNOWN)$/i.test(d.health)
 
-export const diskWords = (d: Disk): string =>
+export const diskWords = (d: PhysicalDisk): string =>
   [shown(d.health), d.lifeLeft === undefined ? '' : `${percent(d.lifeLeft)} life left`]
     .filter(Boolean)
     .join(', ')

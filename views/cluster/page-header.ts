@@ -1,7 +1,7 @@
 /** The head of a page: its path, its title, and a line of facts. */
 import { html } from 'hono/html'
 import type { LiveName } from '../../lib/base/urls.ts'
-import { glyph, type State } from '../components/icons.ts'
+import { glyph, type StateSign } from '../components/icons.ts'
 import type { Html } from '../layout.ts'
 
 export type Crumb = { text: string; href?: string | undefined }
@@ -12,8 +12,8 @@ export const crumbs = (steps: readonly Crumb[]): Html =>
     return html`<li${last ? html` aria-current="page"` : ''}>${href && !last ? html`<a href="${href}">${text}</a>` : text} </li>`
   })}</ol></nav>`
 
-export type Subject = {
-  sign?: { state: State; label: string } | undefined
+export type HeaderSubject = {
+  sign?: { state: StateSign; label: string } | undefined
   /** A number before the name, in the monospaced font. */
   number?: string | undefined
   title: string
@@ -21,18 +21,18 @@ export type Subject = {
   right?: Html | undefined
 }
 
-export const subject = ({ sign, number, title, facts = [], right }: Subject): Html =>
+export const subject = ({ sign, number, title, facts = [], right }: HeaderSubject): Html =>
   html`<div class="subject">${sign ? glyph(sign.state, sign.label) : ''}<h1 class="display">${
     number ? html`<span class="fig">${number}</span> ` : ''
   }${title}</h1>${facts.map((f) => html`<span>${f}</span>`)}${right ? html`<div class="right">${right}</div>` : ''}</div>`
 
 /** The title of a page, and its path if it is below another page. */
-export const head = (path: readonly Crumb[], what: Subject): Html =>
+export const head = (path: readonly Crumb[], what: HeaderSubject): Html =>
   html`<div class="head">${path.length > 1 ? crumbs(path) : ''}${subject(what)}</div>`
 
-export type Pair = [what: string, is: Html | string]
+export type HeaderFact = [what: string, is: Html | string]
 
-export const pairs = (rows: readonly Pair[]): Html =>
+export const pairs = (rows: readonly HeaderFact[]): Html =>
   html`<dl class="pairs">${rows.map(([what, is]) => html`<div><dt>${what}</dt><dd>${is}</dd></div>`)}</dl>`
 
 /** The same for a terminal. */

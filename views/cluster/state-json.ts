@@ -2,7 +2,7 @@
 
 import { isFresh } from '../../lib/base/clock.ts'
 import { DEFAULT_SITE } from '../../lib/base/sites.ts'
-import type { ClusterSnapshot, Part } from '../../lib/cluster/state/types.ts'
+import type { ClusterSnapshot, SourceStatus } from '../../lib/cluster/state/types.ts'
 import { iso, isoOr } from '../components/panel-frame.ts'
 import { backupJson } from '../panels/backups.ts'
 import { guestJson } from '../panels/guests.ts'
@@ -41,7 +41,7 @@ export const stateJson = (snapshot: ClusterSnapshot, now: number) => ({
   backups: snapshot.backups.map(backupJson),
 })
 
-const partJson = ({ at, limit, failure }: Part, now: number) => ({
+const partJson = ({ at, limit, failure }: SourceStatus, now: number) => ({
   at: isoOr(at),
   ageS: at === undefined ? null : Math.max(0, (now - at) / 1000),
   limitS: limit / 1000,

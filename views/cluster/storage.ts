@@ -8,7 +8,7 @@ import { paths } from '../../lib/base/urls.ts'
 import type { StorageContent } from '../../lib/cluster/proxmox/types.ts'
 import type { StorageState } from '../../lib/cluster/state/types.ts'
 import type { Thresholds } from '../../lib/incidents/thresholds.ts'
-import type { State } from '../components/icons.ts'
+import type { StateSign } from '../components/icons.ts'
 import { part, use } from '../components/labels.ts'
 import { meter } from '../components/meter.ts'
 import { figure } from '../components/number-with-unit.ts'
@@ -93,7 +93,7 @@ export const storagePage = (m: StoragePage): PageBody => {
   return withDeferred(page, { content: m.content })
 }
 
-const signOf = ({ storage: s, thresholds }: StoragePage): { state: State; label: string } => {
+const signOf = ({ storage: s, thresholds }: StoragePage): { state: StateSign; label: string } => {
   if (s.condition === 'unknown') return { state: 'unknown', label: 'unknown' }
   if (s.condition === 'inactive') return { state: 'off', label: 'inactive' }
   const used = part(s.use)

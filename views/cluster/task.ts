@@ -10,7 +10,7 @@ import { taskTypeWords } from '../components/task-types.ts'
 import type { Html } from '../layout.ts'
 import { taskJson } from '../panels/tasks.ts'
 import { block, type Got, gotJson, gotPanel, nothing } from './loaded.ts'
-import { head, type PageBody, type Pair, pairLines, pairs } from './page-header.ts'
+import { type HeaderFact, head, type PageBody, pairLines, pairs } from './page-header.ts'
 import { taskSign } from './tasks.ts'
 import { whenOf } from './time-range.ts'
 
@@ -77,8 +77,8 @@ const facts = (m: TaskPage): [string, string][] => {
   ]
 }
 
-const aboutOf = (m: TaskPage): Pair[] =>
-  facts(m).map(([what, is]): Pair => {
+const aboutOf = (m: TaskPage): HeaderFact[] =>
+  facts(m).map(([what, is]): HeaderFact => {
     if (what === 'Node') return [what, html`<a href="${paths.node(m.task.node)}">${is}</a>`]
     return [what, what === 'UPID' ? html`<code>${is}</code>` : is]
   })

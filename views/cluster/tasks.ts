@@ -2,20 +2,20 @@
 
 import { count, duration } from '../../lib/base/format.ts'
 import type { TaskState } from '../../lib/cluster/state/types.ts'
-import type { State } from '../components/icons.ts'
+import type { StateSign } from '../components/icons.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
 import { taskJson } from '../panels/tasks.ts'
 import { whenOf } from './time-range.ts'
 
-export type Outcome = TaskState['outcome']
-export const outcomes: Outcome[] = ['running', 'ok', 'warnings', 'stopped', 'failed']
+export type TaskOutcome = TaskState['outcome']
+export const outcomes: TaskOutcome[] = ['running', 'ok', 'warnings', 'stopped', 'failed']
 
 export type TaskRequest = {
   node?: string | undefined
   type?: string | undefined
-  outcome?: Outcome | undefined
+  outcome?: TaskOutcome | undefined
   /** A guest's number, a storage. */
   object?: string | undefined
 }
@@ -46,7 +46,7 @@ const countWords = ({ tasks }: TasksPage): string => {
   ].join(', ')
 }
 
-export const taskSign: Record<Outcome, { state: State; label: string }> = {
+export const taskSign: Record<TaskOutcome, { state: StateSign; label: string }> = {
   running: { state: 'working', label: 'running' },
   ok: { state: 'proven', label: 'ok' },
   warnings: { state: 'attention', label: 'warnings' },

@@ -5,7 +5,7 @@ import type { Html } from '../layout.ts'
 import { glyph, icon } from './icons.ts'
 import { shown } from './safe-text.ts'
 
-export type Safety = {
+export type SafetyBadge = {
   /** What counts: 1 while the breaker is down. */
   level: number
   name: string
@@ -20,7 +20,7 @@ export type Safety = {
 }
 
 /** `level 4`, and what is out of the ordinary. */
-export const may = (s: Safety): Html => {
+export const may = (s: SafetyBadge): Html => {
   const word = s.breaker
     ? html`${glyph('failed')}<span class="word">breaker tripped, </span>level ${s.level}`
     : s.readOnly
@@ -31,7 +31,7 @@ export const may = (s: Safety): Html => {
 }
 
 /** For a tooltip, a panel and a terminal. */
-export const levelWords = (s: Safety): string => {
+export const levelWords = (s: SafetyBadge): string => {
   if (s.readOnly) return 'read-only: nothing is changed'
   const { level, name, set } = s
   return s.breaker
@@ -39,5 +39,5 @@ export const levelWords = (s: Safety): string => {
     : `${level} ${name}`
 }
 
-export const breakerWords = ({ breaker }: Pick<Safety, 'breaker'>): string =>
+export const breakerWords = ({ breaker }: Pick<SafetyBadge, 'breaker'>): string =>
   breaker ? `tripped: ${shown(breaker.reason)}.` : 'not tripped.'

@@ -25,8 +25,8 @@ export const tierBadge = (given: TierName | Badge): Html => {
   return html`<span class="tier ${tier === 'ASKS' ? 'yellow' : tier.toLowerCase()}"><svg viewBox="0 0 12 12" aria-hidden="true">${forms[tier]}</svg>${tierLabels[tier]}</span>`
 }
 
-export type Tag = { text: string; icon?: Icon | undefined; waits?: boolean }
+export type BadgeTag = { text: string; icon?: Icon | undefined; waits?: boolean }
 
 /** At most one in a row. `waits` = a person has to decide. */
-export const tag = ({ text, icon: name, waits }: Tag): Html =>
+export const tag = ({ text, icon: name, waits }: BadgeTag): Html =>
   html`<span class="tag${waits ? ' waits' : ''}">${name ? icon(name) : ''}${text}</span>`

@@ -60,7 +60,7 @@ export const iconButton = (
   title="${title}" aria-label="${title}"${more.asks ? html` data-asks` : ''}${more.reason ? html` disabled` : ''}>${icon(name)}</button>`
 }
 
-export type Stop = {
+export type StopButton = {
   /** URL of the form: stop, or release STOP. */
   action: string
   /** The viewer may press it. */
@@ -74,7 +74,7 @@ export type Stop = {
 }
 
 /** The kill switch: same place and same word on every page. Only its release asks. */
-export const stopSwitch = ({ action, may = true, proof, next, pressed }: Stop): Html => {
+export const stopSwitch = ({ action, may = true, proof, next, pressed }: StopButton): Html => {
   const word = html`${glyph('failed')}STOP`
   if (!pressed && !may)
     return html`<p class="stop"><button class="btn danger" disabled title="You have read-only access.">${word}</button></p>`

@@ -4,7 +4,7 @@
  */
 
 import { html } from 'hono/html'
-import type { Evidence } from '../../lib/assistant/chat/evidence.ts'
+import type { TurnEvidence } from '../../lib/assistant/chat/evidence.ts'
 import type { Extras } from '../../lib/assistant/chat/text.ts'
 import type { Risk } from '../../lib/base/display-names.ts'
 import { withoutPlan } from '../../lib/base/display-names.ts'
@@ -17,7 +17,7 @@ import { listingFigure } from '../safety/listings.ts'
 import { type CardFacts, denyButton, type Effects, effectsOf } from './approval-card.ts'
 import { type TierName, tierBadge, tierLabels } from './badge.ts'
 import { button, linkButton } from './button.ts'
-import { glyph, icon, type State } from './icons.ts'
+import { glyph, icon, type StateSign } from './icons.ts'
 import { markdown, plain } from './markdown.ts'
 import { shown, shownLines } from './safe-text.ts'
 
@@ -41,10 +41,10 @@ export type CallView = {
   /** A call that has only started a job shows the state of that job. */
   job?: { id: number; title: string; state: JobState; text: string | undefined } | undefined
   /** The approval that the call waits for. */
-  decision?: Decision | undefined
+  decision?: InlineApproval | undefined
 }
 /** The head and the effects of the approval card. The card opens on a page of its own. */
-export type Decision = Pick<CardFacts, 'id' | 'risk' | 'action' | 'listings'> &
+export type InlineApproval = Pick<CardFacts, 'id' | 'risk' | 'action' | 'listings'> &
   Effects & {
     /** How long the request stays open, milliseconds since 1970. */
     until: number
@@ -62,7 +62,7 @@ export type TurnView = {
   question: string
   state: 'queued' | 'running' | 'waiting' | 'done' | 'failed' | 'stopped'
   why?: string | undefined
-  evidence?: Evidence | undefined
+  evidence?: TurnEvidence | undefined
   parts: (SaidView | CallView)[]
   /** The answer so far, while the model writes it. */
   saying?: string | undefined
@@ -166,7 +166,7 @@ ${c.args && c.args !== '{}' ? html`<pre tabindex="0">${shownLines(c.args.slice(0
 }</details>
 `
 
-const signs: Record<CallView['state'], { sign?: State; word: string }> = {
+const signs: Record<CallView['state'], { sign?: StateSign; word: string }> = {
   pending: { word: 'to come' },
   running: { sign: 'working', word: 'under way' },
   waiting: { sign: 'attention', word: 'waits' },
@@ -175,7 +175,7 @@ const signs: Record<CallView['state'], { sign?: State; word: string }> = {
   refused: { sign: 'off', word: 'not run' },
 }
 
-const jobSigns: Record<JobState, { sign?: State; word: string; says: string }> = {
+const jobSigns: Record<JobState, { sign?: StateSign; word: string; says: string }> = {
   running: { sign: 'working', word: 'started', says: 'has started' },
   done: { word: 'done', says: 'is done' },
   failed: { sign: 'failed', word: 'failed', says: 'has failed' },
@@ -249,7 +249,7 @@ const stopForm = ({ id, conversation }: TurnView): Html =>
   html`<form class="stop-turn" method="post" action="${paths.turnStop(conversation, id)}" hx-post="${paths.turnStop(conversation, id)}"
   hx-swap="none">${button({ text: 'Stop', icon: 'stop', label: 'Stop this answer' })}</form>`
 
-export type LogView = {
+export type ChatLogView = {
   /** Undefined = there is no conversation yet. */
   conversation?: number | undefined
   turns: readonly TurnView[]
@@ -259,7 +259,7 @@ export type LogView = {
 
 /** The block that the stream swaps. It fills from its foot, so that the newest is seen without a script. */
 export const LOG = 'conversation-log'
-export const conversationLog = ({ conversation, turns, empty }: LogView): Html =>
+export const conversationLog = ({ conversation, turns, empty }: ChatLogView): Html =>
   html`<div id="${LOG}" class="log" role="log" aria-live="off" aria-label="Conversation"
   tabindex="0"${conversation === undefined ? '' : html` data-conversation="${conversation}"`}><div class="turns">
 ${turns.length === 0 ? empty : turns.map(turnRow)}</div></div>

@@ -32,19 +32,25 @@ ${f.hint ? html`<p class="hint" id="${f.id}-hint">${f.hint}</p>` : ''}${
 }</div>`
 }
 
-export type Check = { id: string; name: string; label: string; checked?: boolean; value?: string }
+export type CheckboxField = {
+  id: string
+  name: string
+  label: string
+  checked?: boolean
+  value?: string
+}
 
-export const check = (c: Check): Html =>
+export const check = (c: CheckboxField): Html =>
   html`<label class="check" for="${c.id}"><input id="${c.id}" name="${c.name}"
   type="checkbox"${c.value === undefined ? '' : html` value="${c.value}"`}${c.checked ? html` checked` : ''}>${c.label}</label>`
 
-export type Choice = { value: string; text: string }
+export type FieldChoice = { value: string; text: string }
 
 /** A list of which one is chosen, as segments; works as plain submit buttons of a form. */
 export const segments = (
   name: string,
   label: string,
-  choices: readonly Choice[],
+  choices: readonly FieldChoice[],
   chosen: string,
 ): Html =>
   html`<div class="segments" role="group" aria-label="${label}">${choices.map(

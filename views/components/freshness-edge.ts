@@ -13,7 +13,7 @@ export type PanelState =
   | 'error'
   | 'empty'
 
-export type Reading = {
+export type Freshness = {
   /** When it was read, milliseconds since 1970; undefined = never. */
   at?: number | undefined
   /** The moment of drawing. */
@@ -23,7 +23,7 @@ export type Reading = {
 }
 
 /** What is left of the edge, 0-1. */
-export const left = ({ at, now, limit }: Reading): number =>
+export const left = ({ at, now, limit }: Freshness): number =>
   at === undefined ? 0 : Math.min(1, Math.max(0, 1 - (now - at) / limit))
 
 const forms: Record<PanelState, string> = {
@@ -37,7 +37,7 @@ const forms: Record<PanelState, string> = {
   forbidden: 'lit none',
 }
 
-export const edge = (state: PanelState, reading: Reading): Html => {
+export const edge = (state: PanelState, reading: Freshness): Html => {
   const shrinks = state === 'fresh' || state === 'empty'
   // A block inside a panel has the panel's age; the page's script sets it.
   const length = shrinks && reading.at !== undefined ? short(left(reading) * 100) : 100
@@ -46,5 +46,5 @@ export const edge = (state: PanelState, reading: Reading): Html => {
 }
 
 /** What the page's script needs to let the edge shrink: milliseconds since 1970, and a length. */
-export const readAt = ({ at, limit }: Reading): Html =>
+export const readAt = ({ at, limit }: Freshness): Html =>
   at === undefined ? html`` : html` data-at="${at}" data-limit="${limit}"`

@@ -16,7 +16,7 @@ const states = {
   working: html`<path d="M7 2.2A4.8 4.8 0 1 1 2.6 5.1" fill="none" stroke="currentColor" stroke-width="2"/>`,
   proven: html`<path d="m2 7.4 3.4 3.4L12.2 3.6" fill="none" stroke="currentColor" stroke-width="2"/>`,
 }
-export type State = keyof typeof states
+export type StateSign = keyof typeof states
 
 const icons = {
   play: 'M4.5 2.8v10.4L12.8 8z',
@@ -68,7 +68,7 @@ const named = (kind: string, name: string, label: string | undefined) =>
     : html`<svg class="${kind}" role="img" aria-label="${label}"><use href="#${name}"/></svg>`
 
 /** The sign of a state. Without a label, the text next to it must say the same. */
-export const glyph = (state: State, label?: string): Html =>
+export const glyph = (state: StateSign, label?: string): Html =>
   named(`glyph g-${state}`, `g-${state}`, label)
 
 /** An icon has no label: the control around it has one. */

@@ -1,6 +1,6 @@
 /** Figures, times and states of the cluster snapshot, worded the same in every panel. */
 
-import type { GuestKind, Reach } from '../../lib/base/conditions.ts'
+import type { GuestKind, NodeReach } from '../../lib/base/conditions.ts'
 import { reasonWords } from '../../lib/base/display-names.ts'
 import {
   bytes,
@@ -52,7 +52,7 @@ export const moment = (at: number, { now, timeZone }: Moment): string =>
 
 export const kindWords: Record<GuestKind, string> = { qemu: 'vm', lxc: 'ct' }
 
-export const reachWords = (reach: Reach, since: number, m: Moment): string =>
+export const reachWords = (reach: NodeReach, since: number, m: Moment): string =>
   reach === 'online'
     ? 'online'
     : `${reach === 'offline' ? 'offline' : 'unknown'} since ${moment(since, m)}`

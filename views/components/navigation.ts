@@ -13,12 +13,12 @@ const mark = (): Html =>
   html`<svg class="mark" viewBox="0 0 22 22" aria-hidden="true"><circle class="rim" cx="11" cy="11" r="9.6"/>
 <path class="turn" d="${TURN}"/><circle class="heart" cx="11" cy="11" r="1.9"/></svg>`
 
-export type Mode = 'hud' | 'calm' | 'contrast'
-export const modes: readonly Mode[] = ['hud', 'calm', 'contrast']
+export type DisplayMode = 'hud' | 'calm' | 'contrast'
+export const modes: readonly DisplayMode[] = ['hud', 'calm', 'contrast']
 
-const themeNames: Record<Mode, string> = { hud: 'Dark', calm: 'Light', contrast: 'Contrast' }
+const themeNames: Record<DisplayMode, string> = { hud: 'Dark', calm: 'Light', contrast: 'Contrast' }
 
-export type Place = {
+export type NavigationLink = {
   text: string
   href: string
   /** The path whose pages belong to it, where that is not its link. */
@@ -31,16 +31,16 @@ export type Place = {
   icon?: Icon | undefined
 }
 
-export type Bar = {
+export type NavigationBar = {
   home: string
   cluster?: string | undefined
   /** In demo mode: the address of the page that switches faults. */
   lab?: string | undefined
-  places: readonly Place[]
+  places: readonly NavigationLink[]
   /** Further places, behind one word. */
-  more?: readonly Place[] | undefined
+  more?: readonly NavigationLink[] | undefined
   /** The places that have a key, also those outside the menu. */
-  shortcuts?: readonly Place[] | undefined
+  shortcuts?: readonly NavigationLink[] | undefined
   search?: Html | undefined
   live?: Html | undefined
   /** What Jarvis may do. */
@@ -49,7 +49,7 @@ export type Bar = {
 }
 
 export const bar = (
-  b: Bar,
+  b: NavigationBar,
 ): Html => html`<header class="bar" x-data="shortcuts" x-on:keydown.window="press">
 <a class="home" href="${b.home}">${mark()}<strong>JARVIS</strong></a>${
   b.cluster ? html`<span class="cluster">${b.cluster}</span>` : ''
@@ -62,22 +62,22 @@ ${shortcutHelp(b.shortcuts ?? [])}</header>
 `
 
 /** The list of shortcuts, opened by `?`. The page's script follows its links. */
-const shortcutHelp = (places: readonly Place[]) =>
+const shortcutHelp = (places: readonly NavigationLink[]) =>
   html`<dialog class="shortcuts" aria-label="Keyboard shortcuts" closedby="any"
   x-ref="help"><p>Ctrl+K searches</p><p>/ opens the message field</p>${places.map((p) => html`<p>g ${p.key} ${p.text}<a href="${p.href}" data-key="${p.key}" hidden></a></p>`)}<p
   class="note">You can turn single keys off in the settings.</p></dialog>`
 
-const place = ({ href, here, text, count }: Place, sign: Html | '' = '') =>
+const place = ({ href, here, text, count }: NavigationLink, sign: Html | '' = '') =>
   html`<a href="${href}"${here ? html` aria-current="page"` : ''}>${sign}<span>${text}${
     count
       ? html` <span class="waits" data-event="${count.event}"${count.n === 0 ? ' hidden' : ''}><b>${count.n}</b><span class="unseen"> ${count.unit}</span></span>`
       : ''
   }</span></a>`
 
-const furtherPlaces = (places: readonly Place[]) =>
+const furtherPlaces = (places: readonly NavigationLink[]) =>
   html`<details class="more"><summary>More ${icon('down')}</summary><ul>${places.map((p) => html`<li>${place(p)}</li>`)}</ul></details>`
 
-export const tabRow = (label: string, kind: string, tabs: readonly Place[]): Html =>
+export const tabRow = (label: string, kind: string, tabs: readonly NavigationLink[]): Html =>
   html`<nav class="tabs ${kind}" aria-label="${label}"><ul>${tabs.map(
     ({ href, here, text }) =>
       html`<li><a href="${href}"${here ? html` aria-current="page"` : ''}>${text}</a></li>`,
@@ -96,7 +96,7 @@ export const live = (l: {
   class="word">${l.word}</span> <span class="age">${l.age}</span></p>`
 
 /** Three buttons of one form: without a script the server keeps the choice. */
-export const modeSwitch = (action: string, chosen: Mode): Html =>
+export const modeSwitch = (action: string, chosen: DisplayMode): Html =>
   html`<form class="modes" method="post" action="${action}" x-data="look" x-on:submit.prevent="choose">${segments(
     'mode',
     'Theme',
@@ -105,12 +105,12 @@ export const modeSwitch = (action: string, chosen: Mode): Html =>
   )}</form>`
 
 /** The navigation of phones and tablets. */
-export const footBar = (places: readonly Place[]): Html =>
+export const footBar = (places: readonly NavigationLink[]): Html =>
   html`<nav class="foot" aria-label="Places, short">${places.map((p) => place(p, p.icon ? icon(p.icon) : ''))}</nav>
 `
 
 /** What the headline begins with: the worst problem, in its colour. */
-export type Lead = {
+export type HeadlineLead = {
   name: string
   sign: 'failed' | 'attention'
   href: string
@@ -120,7 +120,7 @@ export type Hud = {
   /** The state of the cluster, and what needs attention. */
   sentence: string
   rest?: string | undefined
-  lead?: Lead | undefined
+  lead?: HeadlineLead | undefined
   quorum?: Html | undefined
   /** Beside the headline. */
   button?: Html | undefined
@@ -155,7 +155,7 @@ export const headline = ({ sentence, rest, lead }: Pick<Hud, 'sentence' | 'rest'
   html`<div id="sentence"><div><h1>${sentences(sentence, lead)}</h1>${rest ? html`<p>${rest}</p>` : ''}</div></div>`
 
 /** Each sentence may start a line of its own where there is little room. */
-const sentences = (text: string, lead: Lead | undefined) =>
+const sentences = (text: string, lead: HeadlineLead | undefined) =>
   text
     .split(/(?<=[.!?]) /)
     .map(
@@ -164,7 +164,7 @@ const sentences = (text: string, lead: Lead | undefined) =>
     )
 
 /** Only the name of what is wrong has the colour. */
-const ledBy = ({ name, sign, href }: Lead, text: string) =>
+const ledBy = ({ name, sign, href }: HeadlineLead, text: string) =>
   text.startsWith(name)
     ? html`<a class="${sign}" href="${href}">${name}</a>${text.slice(name.length)}`
     : text

@@ -2,8 +2,8 @@
 import { html } from 'hono/html'
 import type { Figure } from '../../lib/base/format.ts'
 import type { Html } from '../layout.ts'
-import { edge, type PanelState, type Reading, readAt } from './freshness-edge.ts'
-import { glyph, type State } from './icons.ts'
+import { edge, type Freshness, type PanelState, readAt } from './freshness-edge.ts'
+import { glyph, type StateSign } from './icons.ts'
 import { meter } from './meter.ts'
 import { figure } from './number-with-unit.ts'
 import { ageOf, type Says, says } from './panel.ts'
@@ -24,7 +24,7 @@ export type NodeMeter = {
   over?: boolean
 }
 
-export type NodeInstrument = Reading & {
+export type NodeInstrument = Freshness & {
   /** Safe for an id. */
   id: string
   name: Html | string
@@ -34,7 +34,7 @@ export type NodeInstrument = Reading & {
   /** Version, waiting updates and the link to Proxmox. */
   software?: Html | undefined
   state: PanelState
-  sign: State
+  sign: StateSign
   signLabel: string
   /** In place of the figures. */
   says?: Says | undefined

@@ -5,7 +5,7 @@
 import { isFresh } from '../../lib/base/clock.ts'
 import { age, timeOfDay, withStop } from '../../lib/base/format.ts'
 import type { PanelName } from '../../lib/base/urls.ts'
-import type { Failure, Part } from '../../lib/cluster/state/types.ts'
+import type { PollFailure, SourceStatus } from '../../lib/cluster/state/types.ts'
 import { shown } from './safe-text.ts'
 
 export type FrameState = 'loading' | 'fresh' | 'stale' | 'unknown' | 'forbidden' | 'error'
@@ -43,7 +43,7 @@ export type Frame = {
 export type FrameNeeds = {
   name: PanelName
   title: string
-  part: Part
+  part: SourceStatus
   moment: Moment
   rows: number
   /** Shown when the reading is good and has no rows. */
@@ -78,7 +78,7 @@ export const frameOf = (f: FrameNeeds): Frame => {
  * A part that a narrow token sees partly is fresh with a note; with nothing to see at all it is
  * forbidden, or a missing right would look like an empty cluster.
  */
-const stateOf = ({ at, failure, limit }: Part, now: number, rows: number): FrameState => {
+const stateOf = ({ at, failure, limit }: SourceStatus, now: number, rows: number): FrameState => {
   if (failure?.kind === 'forbidden' && rows === 0) return 'forbidden'
   if (at !== undefined) return isFresh({ at, limit }, now) ? 'fresh' : 'stale'
   if (!failure) return 'loading'
@@ -86,7 +86,7 @@ const stateOf = ({ at, failure, limit }: Part, now: number, rows: number): Frame
   return failure.kind === 'unreachable' ? 'unknown' : 'error'
 }
 
-const errorText = (failure: Failure, state: FrameState, timeZone: string) => {
+const errorText = (failure: PollFailure, state: FrameState, timeZone: string) => {
   const text = withStop(shown(failure.text))
   if (failure.kind === 'forbidden')
     return state === 'fresh' ? `Partial data: ${text}` : `Permission denied: ${text}`

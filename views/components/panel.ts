@@ -2,9 +2,9 @@
 import { html } from 'hono/html'
 import { age, duration } from '../../lib/base/format.ts'
 import type { Html } from '../layout.ts'
-import { edge, type PanelState, type Reading, readAt } from './freshness-edge.ts'
+import { edge, type Freshness, type PanelState, readAt } from './freshness-edge.ts'
 
-export type PanelShape = Reading & {
+export type PanelShape = Freshness & {
   id: string
   title: string
   state: PanelState
@@ -32,7 +32,7 @@ ${p.bare ? '' : edge(p.state, p)}<header><h2 id="${p.id}-title">${p.title}</h2>$
 export const countLine = (count: string): Html => html`<p class="count">${count}</p>`
 
 /** `2 s`, `stale, 12 s`, or why there is no age. */
-export const ageOf = (state: PanelState, { at, now, limit }: Reading): Html | '' => {
+export const ageOf = (state: PanelState, { at, now, limit }: Freshness): Html | '' => {
   if (at === undefined) return state === 'loading' ? html`<p class="age">first reading…</p>` : ''
   // What Jarvis stores himself has no age: it is read when it is shown.
   if (!Number.isFinite(limit)) return ''

@@ -46,7 +46,7 @@ export type Column<Row> = {
   most?: number | undefined
 }
 
-export type Asked = {
+export type TableQuery = {
   q?: string
   sort: string
   only?: string | undefined
@@ -57,7 +57,7 @@ export type Table<Row> = {
   /** How many columns the page shows: for a cell over the whole width. */
   span: number
   /** The heads; with `asked`, those of sortable columns are links. */
-  head(asked?: Asked): Html
+  head(asked?: TableQuery): Html
   row(row: Drawn<Row>, isSmall?: boolean): Html
   /** Returns the function that renders the cells of a column. */
   cell(key: string): (row: Drawn<Row>, isSmall: boolean) => string
@@ -83,7 +83,7 @@ export const createTable = <Row extends object>(options: TableOptions<Row>): Tab
   const { columns, is, id: idOf = ownId } = options
   const shown = columns.filter((c) => c.html !== false).map(drawer)
 
-  const head = (asked?: Asked): Html =>
+  const head = (asked?: TableQuery): Html =>
     html`<tr>${columns.map((c) => (c.html === false ? '' : headOf(c, asked)))}</tr>`
 
   const row = (r: Drawn<Row>, isSmall = false): Html => {
@@ -141,7 +141,7 @@ const classOf = ({ align }: Column<never>) => (align === 'right' ? 'n' : '')
 const openTag = (tag: string, classes: string) =>
   classes ? `<${tag} class="${escaped(classes)}">` : `<${tag}>`
 
-const headOf = <Row>(c: Column<Row>, asked: Asked | undefined): Html => {
+const headOf = <Row>(c: Column<Row>, asked: TableQuery | undefined): Html => {
   const classes = c.headClass ?? classOf(c)
   const start = classes ? html` class="${classes}"` : ''
   if (asked && c.sort) return sortLink(c, asked)
@@ -154,7 +154,7 @@ const headOf = <Row>(c: Column<Row>, asked: Asked | undefined): Html => {
 /** A link, so that the table is sorted without a script too. */
 const sortLink = <Row>(
   { key, head, isDescending }: Column<Row>,
-  { q, sort, only, site }: Asked,
+  { q, sort, only, site }: TableQuery,
 ): Html => {
   const isSorted = sort === key || (!sort && key === 'id')
   const query = new URLSearchParams({

@@ -1,10 +1,10 @@
 /** A short message at the foot of the page. */
 import { html } from 'hono/html'
 import type { Html } from '../layout.ts'
-import { glyph, type State } from './icons.ts'
+import { glyph, type StateSign } from './icons.ts'
 
 export type Toast = {
-  state: Extract<State, 'proven' | 'attention' | 'failed' | 'well'>
+  state: Extract<StateSign, 'proven' | 'attention' | 'failed' | 'well'>
   /** The subject comes first. */
   first: string
   rest?: string | undefined

@@ -9,9 +9,9 @@ import { age, DASH } from '../../lib/base/format.ts'
 import { cut } from '../../lib/base/output/columns.ts'
 import type { Html } from '../layout.ts'
 import { chooseGrid } from '../wall/grid.ts'
-import type { State } from './icons.ts'
+import type { StateSign } from './icons.ts'
 
-export type WallSign = Extract<State, 'well' | 'attention' | 'failed' | 'off' | 'unknown'>
+export type WallSign = Extract<StateSign, 'well' | 'attention' | 'failed' | 'off' | 'unknown'>
 
 /** The colour of the band, to be read from across the room; grey = the data is old. */
 export type Band = 'well' | 'amber' | 'red' | 'grey'

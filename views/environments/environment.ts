@@ -7,8 +7,8 @@ import { duration } from '../../lib/base/format.ts'
 import type { Job } from '../../lib/base/job.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { AskedQuestion } from '../../lib/workspaces/agents/steps.ts'
-import type { Run } from '../../lib/workspaces/agents/types.ts'
-import type { Difference } from '../../lib/workspaces/environments/files/differences.ts'
+import type { ClaudeRun } from '../../lib/workspaces/agents/types.ts'
+import type { SettingDiff } from '../../lib/workspaces/environments/files/differences.ts'
 import type { EnvironmentFile } from '../../lib/workspaces/environments/files/environment-files.ts'
 import type { TerminalWithViewers } from '../../lib/workspaces/terminals/terminals.ts'
 import { block } from '../account/block.ts'
@@ -16,7 +16,7 @@ import { questionCard } from '../claude/question.ts'
 import { updating } from '../claude/state.ts'
 import { formLinks } from '../cluster/filters.ts'
 import type { Got } from '../cluster/loaded.ts'
-import { head, type PageBody, type Pair, pairLines, pairs } from '../cluster/page-header.ts'
+import { type HeaderFact, head, type PageBody, pairLines, pairs } from '../cluster/page-header.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { type ButtonKind, button } from '../components/button.ts'
 import { glyph } from '../components/icons.ts'
@@ -29,10 +29,10 @@ import { type EnvironmentList, environments as listPanel } from '../panels/envir
 import { filesBlock } from './list.ts'
 import { applyForm, differenceList } from './plan.ts'
 import { runLine, runsBlock } from './runs.ts'
-import { type ServiceRow, serviceLine, servicesBlock } from './services.ts'
-import { type SnapshotRow, snapshotsPanel } from './snapshots.ts'
+import { type HostedServiceRow, serviceLine, servicesBlock } from './services.ts'
+import { type EnvironmentSnapshotRow, snapshotsPanel } from './snapshots.ts'
 import { describePlace, describeState, type EnvironmentRow, environmentSign } from './state.ts'
-import { type Usage, usageBlock } from './usage.ts'
+import { type EnvironmentUsage, usageBlock } from './usage.ts'
 
 export type EnvironmentPage = {
   now: number
@@ -46,8 +46,8 @@ export type EnvironmentPage = {
   /** A person has chosen a log, so it is not folded. */
   isLogChosen: boolean
   /** The newest first; undefined if they were not read. */
-  snapshots?: Got<SnapshotRow[]> | undefined
-  usage: Usage
+  snapshots?: Got<EnvironmentSnapshotRow[]> | undefined
+  usage: EnvironmentUsage
   canSkip: boolean
   canRetry: boolean
   followUp?: string | undefined
@@ -56,18 +56,18 @@ export type EnvironmentPage = {
   /** All its jobs, the newest first. */
   jobs: readonly Job[]
   /** Between what it was built from and its file; undefined without a readable file. */
-  differences: readonly Difference[] | undefined
+  differences: readonly SettingDiff[] | undefined
   /** The file is as it was, and only the rules in the container do not fit it. */
   isOnlyPorts?: boolean | undefined
   /** Undefined if the viewer may not open terminals, or it does not run. */
   terminal: { files: TerminalFiles; open: TerminalWithViewers | undefined } | undefined
-  runs: readonly Run[]
+  runs: readonly ClaudeRun[]
   questions: readonly AskedQuestion[]
   /** For the column that leads to the others, with the URL of its script. */
   all: EnvironmentList
   files: readonly EnvironmentFile[]
   script: string
-  services: readonly ServiceRow[]
+  services: readonly HostedServiceRow[]
   mayAct: boolean
   isDemo: boolean
 }
@@ -251,7 +251,7 @@ const factsOf = (m: EnvironmentPage): [string, string][] => {
 
 const aboutBlock = (m: EnvironmentPage): Html => {
   const { environment, file: fileName = environment.name } = m.row
-  const guest: Pair[] =
+  const guest: HeaderFact[] =
     environment.vmid === undefined
       ? []
       : [
@@ -260,7 +260,7 @@ const aboutBlock = (m: EnvironmentPage): Html => {
             html`<a href="${paths.guest(environment.vmid)}">guest ${environment.vmid}</a>`,
           ],
         ]
-  const file: Pair[] =
+  const file: HeaderFact[] =
     m.differences === undefined
       ? []
       : [['File', html`<a href="${paths.environmentFile(fileName)}">${fileName}.yaml</a>`]]

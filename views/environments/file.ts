@@ -6,7 +6,7 @@ import { paths } from '../../lib/base/urls.ts'
 import type { Mistake } from '../../lib/base/yaml/parse-yaml.ts'
 import type { EnvironmentFile } from '../../lib/workspaces/environments/files/environment-files.ts'
 import type { RedPart } from '../../lib/workspaces/environments/files/red-parts.ts'
-import type { Reading } from '../../lib/workspaces/environments/files/resolve.ts'
+import type { EnvironmentReading } from '../../lib/workspaces/environments/files/resolve.ts'
 import { block } from '../account/block.ts'
 import { faultLine } from '../account/login.ts'
 import { formLinks } from '../cluster/filters.ts'
@@ -19,11 +19,11 @@ import { glyph } from '../components/icons.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import { fileJson } from './list.ts'
-import { buildForm, type Plan, planJson, planLines, planPart } from './plan.ts'
+import { buildForm, type EnvironmentPlanView, planJson, planLines, planPart } from './plan.ts'
 
 /** What a text means, whether it is saved or not. */
 export type FileCheck = {
-  reading: Reading
+  reading: EnvironmentReading
   redParts: readonly RedPart[]
   /** Secrets that it names and that are not stored. */
   missingSecrets: readonly string[]
@@ -31,7 +31,7 @@ export type FileCheck = {
 
 export type FilePage = FileCheck & {
   /** Undefined with mistakes, and for abstract files. */
-  plan: Plan | undefined
+  plan: EnvironmentPlanView | undefined
   now: number
   timeZone: string
   file: EnvironmentFile

@@ -1,7 +1,7 @@
 /** `/environments`: the environments, the files that they are made from, and a form for a new one. */
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
-import type { Run } from '../../lib/workspaces/agents/types.ts'
+import type { ClaudeRun } from '../../lib/workspaces/agents/types.ts'
 import type { EnvironmentFile } from '../../lib/workspaces/environments/files/environment-files.ts'
 import { block } from '../account/block.ts'
 import { faultLine } from '../account/login.ts'
@@ -20,12 +20,12 @@ import type { Html } from '../layout.ts'
 import { type EnvironmentList, environments as panel } from '../panels/environments.ts'
 import { runLine, runsBlock } from './runs.ts'
 import { environmentJson } from './state.ts'
-import { type Usage, usageBlock } from './usage.ts'
+import { type EnvironmentUsage, usageBlock } from './usage.ts'
 
 export type EnvironmentsPage = Moment & {
   all: EnvironmentList
-  usage: Usage
-  runs: readonly Run[]
+  usage: EnvironmentUsage
+  runs: readonly ClaudeRun[]
   /** The running environment whose terminal was used last. */
   lastTerminal: string | undefined
   files: readonly EnvironmentFile[]

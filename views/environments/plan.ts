@@ -5,19 +5,19 @@ import { bytes } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Placement } from '../../lib/workspaces/environments/build/placement.ts'
 import type { BuildPlan } from '../../lib/workspaces/environments/build/plan.ts'
-import type { Difference } from '../../lib/workspaces/environments/files/differences.ts'
+import type { SettingDiff } from '../../lib/workspaces/environments/files/differences.ts'
 import type { ResolvedEnvironment } from '../../lib/workspaces/environments/files/schema.ts'
-import { type Pair, pairs } from '../cluster/page-header.ts'
+import { type HeaderFact, pairs } from '../cluster/page-header.ts'
 import { tierBadge } from '../components/badge.ts'
 import { button } from '../components/button.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 
-export type Plan =
+export type EnvironmentPlanView =
   /** It exists already. */
   | {
       name: string
-      differences: readonly Difference[]
+      differences: readonly SettingDiff[]
       isBuilt: boolean
       plan?: undefined
       error?: undefined
@@ -26,7 +26,11 @@ export type Plan =
   | { name: string; plan?: undefined; error: AppError }
 
 /** `canBuild`: the viewer may act, and the file says what is planned. */
-export const planPart = (m: Plan, settings: ResolvedEnvironment, canBuild: boolean): Html => {
+export const planPart = (
+  m: EnvironmentPlanView,
+  settings: ResolvedEnvironment,
+  canBuild: boolean,
+): Html => {
   if (m.error)
     return html`<p class="note">It cannot be built now: ${shown(m.error.message)} ${shown(m.error.next, '')}</p>`
   if (!m.plan)
@@ -38,10 +42,18 @@ ${canBuild ? (placement.source?.isTemplate ? '' : prepareForm(m.name)) : html`<p
 <ol class="plan">${calls.map((call) => html`<li>${isRed(call) ? tierBadge('RED') : ''}<code>${shown(call)}</code></li>`)}${scripts.map((script) => html`<li>In the container: ${shown(script)}</li>`)}</ol></details>`
 }
 
-const summaryOf = ({ platform, provision }: ResolvedEnvironment, placement: Placement): Pair[] => [
+const summaryOf = (
+  { platform, provision }: ResolvedEnvironment,
+  placement: Placement,
+): HeaderFact[] => [
   ['System', shown(platform.template)],
   ...(placement.download
-    ? [['Download', shown(`${placement.download.file} to ${placement.download.storage}`)] as Pair]
+    ? [
+        [
+          'Download',
+          shown(`${placement.download.file} to ${placement.download.storage}`),
+        ] as HeaderFact,
+      ]
     : []),
   ['Cores', String(platform.cores)],
   ['Memory', bytes(platform.memory * 1024 ** 2)],
@@ -61,7 +73,7 @@ const isRed = (call: string) => call.startsWith('ssh ')
 
 export const applyForm = (
   name: string,
-  differences: readonly Difference[],
+  differences: readonly SettingDiff[],
   isBuilt: boolean,
 ): Html | '' => {
   if (differences.every(({ needsRebuild }) => needsRebuild)) return ''
@@ -72,13 +84,13 @@ export const applyForm = (
 
 const REBUILD = ' (needs a new build)'
 
-const differencesPart = (name: string, differences: readonly Difference[]): Html =>
+const differencesPart = (name: string, differences: readonly SettingDiff[]): Html =>
   html`<p>The environment <a href="${paths.environment(name)}">${name}</a> exists. ${
     differences.length === 0 ? 'It has these settings.' : 'It does not have these changes yet:'
   }</p>
 ${differenceList(differences)}`
 
-export const differenceList = (differences: readonly Difference[]): Html | '' =>
+export const differenceList = (differences: readonly SettingDiff[]): Html | '' =>
   differences.length === 0
     ? ''
     : html`<ul class="plan">${differences.map(
@@ -92,7 +104,7 @@ const signFor = (before: string | undefined, after: string | undefined) =>
 const valuesOf = (before: string | undefined, after: string | undefined) =>
   [before, after].filter((value) => value !== undefined).join(' → ')
 
-export const planLines = (m: Plan): string[] => {
+export const planLines = (m: EnvironmentPlanView): string[] => {
   if (m.error) return [`Cannot be built now: ${shown(m.error.message)}`]
   if (!m.plan)
     return [
@@ -110,7 +122,7 @@ export const planLines = (m: Plan): string[] => {
   ]
 }
 
-export const planJson = (m: Plan) => ({
+export const planJson = (m: EnvironmentPlanView) => ({
   placement: m.plan?.placement ?? null,
   calls: (m.plan?.calls ?? []).map((call) => ({
     call: shown(call),

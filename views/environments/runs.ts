@@ -2,7 +2,7 @@
 import { html } from 'hono/html'
 import { agentOf } from '../../lib/base/agents.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Run } from '../../lib/workspaces/agents/types.ts'
+import type { ClaudeRun } from '../../lib/workspaces/agents/types.ts'
 import { block } from '../account/block.ts'
 import { signOf, titleOf, usd } from '../claude/state.ts'
 import { whenOf } from '../cluster/time-range.ts'
@@ -12,7 +12,7 @@ import type { Moment } from '../components/panel-state.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 
-type Runs = Moment & { runs: readonly Run[]; mayAct: boolean }
+type Runs = Moment & { runs: readonly ClaudeRun[]; mayAct: boolean }
 
 export const runsBlock = (m: Runs): Html =>
   block(
@@ -25,10 +25,10 @@ export const runsBlock = (m: Runs): Html =>
     }${m.mayAct ? html`<div class="steps">${linkButton({ text: 'Start a task', href: paths.claude() })}</div>` : ''}`,
   )
 
-const runItem = (run: Run, moment: Moment): Html =>
+const runItem = (run: ClaudeRun, moment: Moment): Html =>
   html`<li>${glyph(...signOf(run))}<div><a href="${paths.claudeRun(run.id)}">${titleOf(run)}</a>
 <p class="note">${agentOf(run.options).name} in ${shown(run.environment)}, ${whenOf(run.startedAt, moment)}</p></div><span class="fig">${usd(run.usd)}</span></li>
 `
 
-export const runLine = (run: Run): string =>
+export const runLine = (run: ClaudeRun): string =>
   `Run ${run.id} in ${shown(run.environment)}: ${run.state}, ${usd(run.usd)}  ${titleOf(run)}`

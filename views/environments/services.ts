@@ -1,21 +1,21 @@
 /** The services of an environment: link, who may reach it, health. */
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
-import type { Health } from '../../lib/workspaces/environments/services/health.ts'
+import type { HostedServiceHealth } from '../../lib/workspaces/environments/services/health.ts'
 import type { HostedService } from '../../lib/workspaces/environments/services/hosted-services.ts'
 import { block } from '../account/block.ts'
 import type { PageBody } from '../cluster/page-header.ts'
 import { linkButton } from '../components/button.ts'
-import { glyph, type State } from '../components/icons.ts'
+import { glyph, type StateSign } from '../components/icons.ts'
 import { isoOr } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 
-export type ServiceRow = {
+export type HostedServiceRow = {
   service: HostedService
   /** Undefined if it is not exposed. */
   url: string | undefined
-  health: Health | undefined
+  health: HostedServiceHealth | undefined
 }
 
 const audiences: Record<HostedService['expose'], string> = {
@@ -25,13 +25,13 @@ const audiences: Record<HostedService['expose'], string> = {
   public: 'public',
 }
 
-const signOf = ({ health }: ServiceRow): [State, 'unknown' | 'up' | 'down'] => {
+const signOf = ({ health }: HostedServiceRow): [StateSign, 'unknown' | 'up' | 'down'] => {
   if (!health) return ['unknown', 'unknown']
   return health.isUp ? ['well', 'up'] : ['failed', 'down']
 }
 
 /** `mayOpen`: the viewer can log in to services. */
-export const servicesBlock = (rows: readonly ServiceRow[], mayOpen: boolean): Html =>
+export const servicesBlock = (rows: readonly HostedServiceRow[], mayOpen: boolean): Html =>
   block(
     'services',
     'Services',
@@ -42,7 +42,7 @@ export const servicesBlock = (rows: readonly ServiceRow[], mayOpen: boolean): Ht
     }`,
   )
 
-const serviceItem = (row: ServiceRow, mayOpen: boolean): Html => {
+const serviceItem = (row: HostedServiceRow, mayOpen: boolean): Html => {
   const { name, port, expose, environment } = row.service
   const href = row.url && mayOpen ? paths.environmentService(environment.name, name) : row.url
   const title = html`<strong>${name}</strong>`
@@ -61,13 +61,13 @@ export const openingPage = ({ name, environment }: HostedService, href: string):
 })
 
 /** `Service web: up, https://web-blog.env.example (with a login). Port 80 is open.` */
-export const serviceLine = (row: ServiceRow): string => {
+export const serviceLine = (row: HostedServiceRow): string => {
   const { service, url = `port ${service.port}`, health } = row
   const [, state] = signOf(row)
   return `Service ${service.name}: ${state}, ${url} (${audiences[service.expose]}). ${shown(health?.text, '')}`.trimEnd()
 }
 
-export const serviceJson = (row: ServiceRow) => ({
+export const serviceJson = (row: HostedServiceRow) => ({
   name: row.service.name,
   port: row.service.port,
   expose: row.service.expose,

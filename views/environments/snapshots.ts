@@ -11,12 +11,12 @@ import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 
 /** `at` in ms. `isClean`: taken at the end of the build. */
-export type SnapshotRow = { name: string; at: number | undefined; isClean: boolean }
+export type EnvironmentSnapshotRow = { name: string; at: number | undefined; isClean: boolean }
 
 type Viewer = Moment & { mayAct: boolean }
 
 export const snapshotsPanel = (
-  got: Got<SnapshotRow[]>,
+  got: Got<EnvironmentSnapshotRow[]>,
   environment: Environment,
   m: Viewer,
 ): Html =>
@@ -31,7 +31,7 @@ export const snapshotsPanel = (
 <p class="note">Restores files and packages, not what was sent out. Later changes are lost.</p>`,
   })
 
-const snapshotItem = (row: SnapshotRow, environment: Environment, m: Viewer): Html => {
+const snapshotItem = (row: EnvironmentSnapshotRow, environment: Environment, m: Viewer): Html => {
   const title = row.isClean ? 'clean, as built' : shown(row.name)
   const goBack = button({ text: 'Roll back', asks: true, label: `Roll back to ${title}` })
   const form = row.isClean

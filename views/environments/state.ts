@@ -5,7 +5,7 @@ import type { Job } from '../../lib/base/job.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Environment } from '../../lib/workspaces/environments/build/store.ts'
 import type { EnvironmentState } from '../../lib/workspaces/environments/state.ts'
-import type { State } from '../components/icons.ts'
+import type { StateSign } from '../components/icons.ts'
 import { iso, isoOr } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 
@@ -26,7 +26,7 @@ export type EnvironmentRow = {
   job: Job | undefined
 }
 
-const signs: Record<EnvironmentState, [State, string]> = {
+const signs: Record<EnvironmentState, [StateSign, string]> = {
   building: ['working', 'building'],
   starting: ['working', 'starting'],
   stopping: ['working', 'stopping'],

@@ -12,11 +12,15 @@ import type { Moment } from '../components/panel-state.ts'
 import type { Html } from '../layout.ts'
 
 /** `memory` and `disk`: bytes that their containers are given. */
-export type Usage = { charges: readonly Spending[]; memory: number; disk: number }
+export type EnvironmentUsage = { charges: readonly Spending[]; memory: number; disk: number }
 
 export const CHART_DAYS = 14
 
-export const usageBlock = ({ usage, now, timeZone }: Moment & { usage: Usage }): Html | '' => {
+export const usageBlock = ({
+  usage,
+  now,
+  timeZone,
+}: Moment & { usage: EnvironmentUsage }): Html | '' => {
   // Local dates as midnight in UTC, where every day has 24 hours.
   const dateOf = (at: number) => Date.parse(dateTime(at, timeZone).slice(0, 10))
   const first = dateOf(now) - days(CHART_DAYS - 1)

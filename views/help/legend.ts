@@ -3,17 +3,17 @@
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
 import { block } from '../account/block.ts'
-import { head, type PageBody, type Pair } from '../cluster/page-header.ts'
+import { type HeaderFact, head, type PageBody } from '../cluster/page-header.ts'
 import { type Badge, tag, tierBadge } from '../components/badge.ts'
 import { linkButton } from '../components/button.ts'
-import { glyph, type State } from '../components/icons.ts'
+import { glyph, type StateSign } from '../components/icons.ts'
 import type { Html } from '../layout.ts'
 import { manualContents } from './manual.ts'
 import { helpStyles } from './palette.ts'
 
 type Row = [sign: Html | string, meaning: Html | string]
 
-const signs: Record<State, Pair> = {
+const signs: Record<StateSign, HeaderFact> = {
   well: ['Up', 'Running, with no known problem.'],
   attention: ['Warning', 'Needs attention soon, or is paused.'],
   failed: ['Critical', 'Crashed, failed or needs attention now.'],
@@ -57,7 +57,7 @@ const list = (rows: Row[]) =>
 export const legendPage = (): PageBody => {
   const tour = linkButton({ text: 'Take the tour', kind: 'primary', href: paths.tour() })
   const signRows = Object.entries(signs).map(
-    ([state, [name, meaning]]): Row => [html`${glyph(state as State)} ${name}`, meaning],
+    ([state, [name, meaning]]): Row => [html`${glyph(state as StateSign)} ${name}`, meaning],
   )
   const tierRows = Object.entries(tiers).map(
     ([tier, meaning]): Row => [tierBadge(tier as Badge), meaning],

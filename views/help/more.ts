@@ -5,7 +5,7 @@ import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import { button } from '../components/button.ts'
 import { glyph, icon } from '../components/icons.ts'
-import { type Mode, modeSwitch } from '../components/navigation.ts'
+import { type DisplayMode, modeSwitch } from '../components/navigation.ts'
 import type { Frame } from '../components/panel-state.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
@@ -19,7 +19,7 @@ export type Menu = {
   places: readonly MenuPage[]
   snapshot: ClusterSnapshot
   extra: PanelData
-  look: Mode
+  look: DisplayMode
   who: string
 }
 

@@ -6,7 +6,7 @@ import type { JudgedApplication } from '../../lib/cluster/applications/types.ts'
 import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.ts'
 import { parts } from '../account/parts.ts'
 import { nameHome } from '../applications/tiles.ts'
-import { type Container, containerRow } from '../checks/containers.ts'
+import { containerRow, type ListedContainer } from '../checks/containers.ts'
 import { shown } from '../components/safe-text.ts'
 import { checks } from '../panels/checks.ts'
 import { verbLabels } from '../panels/guest-menu.ts'
@@ -26,7 +26,7 @@ export const entryKinds = [
   'application',
 ] as const
 
-export type Entry = {
+export type SearchEntry = {
   kind: (typeof entryKinds)[number]
   title: string
   detail: string
@@ -41,7 +41,7 @@ export type Entry = {
 }
 
 /** The pages of the menu and the tabs of the settings. */
-export const pageEntries = (mode: Whereabouts['mode']): Entry[] => {
+export const pageEntries = (mode: Whereabouts['mode']): SearchEntry[] => {
   const places = placesOf({ mode, here: '' }).filter(({ href }) => href !== paths.search())
   const settings = Object.values(parts).filter(({ href }) => href !== paths.settings())
   return [
@@ -50,7 +50,7 @@ export const pageEntries = (mode: Whereabouts['mode']): Entry[] => {
   ]
 }
 
-const pageEntry = ({ text, href, keywords }: MenuPage, detail: string): Entry => ({
+const pageEntry = ({ text, href, keywords }: MenuPage, detail: string): SearchEntry => ({
   kind: 'page',
   title: text,
   detail,
@@ -59,15 +59,20 @@ const pageEntry = ({ text, href, keywords }: MenuPage, detail: string): Entry =>
 })
 
 /** Guests, nodes and storages, with the actions that fit their state. */
-export const clusterEntries = (snapshot: ClusterSnapshot, extra: PanelData): Entry[] => [
+export const clusterEntries = (snapshot: ClusterSnapshot, extra: PanelData): SearchEntry[] => [
   ...snapshot.nodes.flatMap(nodeEntries),
   ...snapshot.guests.map(createRows(snapshot, extra, false)).flatMap(guestEntries),
   ...snapshot.storages.map(
-    ({ id }): Entry => ({ kind: 'storage', title: shown(id), detail: '', href: paths.storage(id) }),
+    ({ id }): SearchEntry => ({
+      kind: 'storage',
+      title: shown(id),
+      detail: '',
+      href: paths.storage(id),
+    }),
   ),
 ]
 
-export const applicationEntries = (applications: readonly JudgedApplication[]): Entry[] =>
+export const applicationEntries = (applications: readonly JudgedApplication[]): SearchEntry[] =>
   applications.map((one) => ({
     kind: 'application',
     title: shown(one.name),
@@ -79,8 +84,8 @@ export const applicationEntries = (applications: readonly JudgedApplication[]): 
 export const serviceEntries = (
   snapshot: ClusterSnapshot,
   extra: PanelData,
-  containers: readonly Container[],
-): Entry[] =>
+  containers: readonly ListedContainer[],
+): SearchEntry[] =>
   [...checks.model(snapshot, extra).rows, ...containers.map((one) => containerRow(one, extra))].map(
     ({ source, name, host, status, href, target }) => ({
       kind: source ? 'check' : 'container',
@@ -91,8 +96,8 @@ export const serviceEntries = (
     }),
   )
 
-const guestEntries = (row: GuestRow): Entry[] => {
-  const guest: Entry = {
+const guestEntries = (row: GuestRow): SearchEntry[] => {
+  const guest: SearchEntry = {
     kind: 'guest',
     title: `${row.vmid} ${row.name}`,
     detail: `${row.kind} on ${row.node}, ${row.state}`,
@@ -113,7 +118,7 @@ const guestEntries = (row: GuestRow): Entry[] => {
 const CONSOLE_WORDS = 'console vnc terminal'
 
 /** The console of each guest; a template has none. */
-export const consoleEntries = ({ guests }: ClusterSnapshot): Entry[] =>
+export const consoleEntries = ({ guests }: ClusterSnapshot): SearchEntry[] =>
   guests
     .filter(({ template }) => !template)
     .map((guest) => ({ ...guest, vmid: guestRef(guest) }))
@@ -126,8 +131,8 @@ export const consoleEntries = ({ guests }: ClusterSnapshot): Entry[] =>
       triggers: CONSOLE_WORDS,
     }))
 
-const nodeEntries = ({ name, aliases, address, reach }: NodeState): Entry[] => {
-  const node: Entry = {
+const nodeEntries = ({ name, aliases, address, reach }: NodeState): SearchEntry[] => {
+  const node: SearchEntry = {
     kind: 'node',
     title: shown(name),
     detail: reach,
@@ -141,10 +146,10 @@ const nodeEntries = ({ name, aliases, address, reach }: NodeState): Entry[] => {
 const withSynonym = (verb: string): string => (verb === 'reboot' ? 'reboot restart' : verb)
 
 const actionOn = (
-  target: Entry,
+  target: SearchEntry,
   label: string,
   { verb, ...action }: { verb: string; url: string; whyNot?: string | undefined },
-): Entry => ({
+): SearchEntry => ({
   ...target,
   kind: 'action',
   title: `${label} ${target.title}`,
@@ -154,7 +159,7 @@ const actionOn = (
 })
 
 /** The entries that contain every word: best first, consoles and actions last. */
-export const findEntries = (entries: readonly Entry[], query: string): Entry[] => {
+export const findEntries = (entries: readonly SearchEntry[], query: string): SearchEntry[] => {
   const words = wordsOf(query)
   return entries
     .filter((entry) => isMatch(entry, words))
@@ -167,7 +172,7 @@ const wordsOf = (text: string) => text.toLowerCase().split(/\s+/).filter(Boolean
 
 const startsWord = (text: string, start: string) => wordsOf(text).some((w) => w.startsWith(start))
 
-const isMatch = ({ title, detail, keywords = '', triggers }: Entry, words: string[]) => {
+const isMatch = ({ title, detail, keywords = '', triggers }: SearchEntry, words: string[]) => {
   // By the start of the verb, so that "start" never offers "Restart".
   if (triggers && !words.some((word) => startsWord(triggers, word))) return false
   const text = `${title} ${detail} ${keywords}`.toLowerCase()
@@ -175,7 +180,7 @@ const isMatch = ({ title, detail, keywords = '', triggers }: Entry, words: strin
 }
 
 /** A point each for being in the title, starting a word of it, and being a whole word of it. */
-const scoreOf = ({ title }: Entry, words: string[]) =>
+const scoreOf = ({ title }: SearchEntry, words: string[]) =>
   words
     .flatMap((word) => [
       title.toLowerCase().includes(word),

@@ -5,10 +5,10 @@ import type { PageBody } from '../cluster/page-header.ts'
 import { button } from '../components/button.ts'
 import type { Html } from '../layout.ts'
 import { helpStyles, MAX_QUERY, SEARCH_LABEL } from './palette.ts'
-import type { Entry } from './search-entries.ts'
+import type { SearchEntry } from './search-entries.ts'
 
 /** `total` also counts the matches that are left out of `results`. */
-export type Search = { query: string; results: readonly Entry[]; total: number }
+export type Search = { query: string; results: readonly SearchEntry[]; total: number }
 
 export const searchPage = (search: Search, menu: Html, hasAsked: boolean): PageBody => ({
   title: 'Search',
@@ -28,7 +28,7 @@ ${
 export const searchText = (search: Search): string =>
   [summaryOf(search), ...search.results.map(lineOf)].join('\n')
 
-const lineOf = ({ kind, title, href, action }: Entry) =>
+const lineOf = ({ kind, title, href, action }: SearchEntry) =>
   `${kind.padEnd(8)} ${title}  ${action ? (action.whyNot ?? `POST ${action.url}`) : href}`
 
 const summaryOf = ({ query, results, total }: Search): string => {
@@ -39,7 +39,7 @@ const summaryOf = ({ query, results, total }: Search): string => {
   return total === 1 ? '1 result' : `${total} results`
 }
 
-const result = ({ kind, title, detail, href, action }: Entry): Html => {
+const result = ({ kind, title, detail, href, action }: SearchEntry): Html => {
   const label = html`<span><b>${title}</b> <small>${action?.whyNot ?? detail}</small></span> <small>${kind}</small>`
   if (!action) return html`<a class="item" href="${href}">${label}</a>`
   return html`<form method="post" action="${action.url}"><input type="hidden" name="next" value="${href}"><button

@@ -10,7 +10,7 @@ import type {
   PackageChange,
   SettingChange,
 } from '../../lib/cluster/changes/types.ts'
-import type { Origin } from '../../lib/jobs/trials/origin.ts'
+import type { TrialOrigin } from '../../lib/jobs/trials/origin.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { button, linkButton } from '../components/button.ts'
 import { panel } from '../components/panel.ts'
@@ -18,7 +18,7 @@ import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import { listingFigure, shownListing } from '../safety/listings.ts'
-import type { Difference } from './difference.ts'
+import type { DiffView } from './difference.ts'
 import { consentForm } from './watched-files.ts'
 
 export type ChangeList = {
@@ -26,8 +26,8 @@ export type ChangeList = {
   changes: readonly (Change & {
     canRevert?: boolean
     isSuspect?: boolean
-    origin?: Origin | undefined
-    differences?: readonly Difference[]
+    origin?: TrialOrigin | undefined
+    differences?: readonly DiffView[]
   })[]
   /** Only for an admin. `vmid` has its site. */
   files?: { vmid: string; keepsCopies: boolean; editor: string } | undefined
@@ -101,7 +101,7 @@ const comparePackage = ({ name, before, after }: PackageChange): string[] => [
 ]
 
 /** Returns a change of settings or versions in the form of a diff. Files have their own. */
-export const compareItems = (change: Change): Difference | undefined => {
+export const compareItems = (change: Change): DiffView | undefined => {
   if (change.kind === 'files') return undefined
   const lines =
     change.kind === 'configuration'
@@ -146,7 +146,7 @@ const lineList = (lines: string[]): Html =>
 const revertForm = (incident: number, { id }: Change, how: Parameters<typeof button>[0]): Html =>
   html`<form method="post" action="${paths.revertChange(incident)}"><input type="hidden" name="change" value="${id}">${button(how)}</form>`
 
-const ORIGINS: Record<Origin['is'], string> = {
+const ORIGINS: Record<TrialOrigin['is'], string> = {
   edit: 'edited through Jarvis',
   revert: 'reverted by Jarvis',
   undo: 'put back by Jarvis after a failed attempt',

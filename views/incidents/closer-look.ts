@@ -3,7 +3,7 @@ import { html } from 'hono/html'
 import { bytes, count } from '../../lib/base/format.ts'
 import { headlineOf } from '../../lib/base/sentences/problem.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Owner } from '../../lib/cluster/inside/types.ts'
+import type { ServiceOwner } from '../../lib/cluster/inside/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { errorBody, type Got, nothing } from '../cluster/loaded.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
@@ -55,7 +55,7 @@ export const pageOf = ({ incident, now }: Host, look: CloserLook, content: Html)
 }
 
 /** `guest`: the ref of the guest in which it runs, unless it is on a container host. */
-export type LoggingService = Owner & { guest?: string | undefined }
+export type LoggingService = ServiceOwner & { guest?: string | undefined }
 
 export const logPage = (
   host: Host,

@@ -4,12 +4,12 @@ import { days, hours } from '../../lib/base/clock.ts'
 import { bytes, count, percent } from '../../lib/base/format.ts'
 import type { Outlook } from '../../lib/cluster/history/forecast.ts'
 import type { ProblemKind } from '../../lib/incidents/problems/registry.ts'
-import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
-import { type Curve, graphAssets, type Mark, type Past } from '../cluster/graphs.ts'
+import type { Incident, IncidentLogEntry } from '../../lib/incidents/store.ts'
+import { type Curve, type GraphMark, graphAssets, type Past } from '../cluster/graphs.ts'
 import { shown } from '../components/safe-text.ts'
 
 /** `capacity`: bytes of memory of a guest or node, or the size of a disk. */
-export type Readings = {
+export type IncidentCurves = {
   past: Past
   capacity: number | undefined
   /** The one that is full. `isShare`: its readings are fractions. A resolved incident has no outlook. */
@@ -44,7 +44,7 @@ const SHOWN_BY: Partial<Record<ProblemKind, CurveId>> = {
 /** The curve that shows the problem, if it has readings. */
 export const curveFor = (
   { kind }: Incident,
-  { past, capacity, disk }: Readings,
+  { past, capacity, disk }: IncidentCurves,
 ): Curve | undefined => {
   const curve = (id: CurveId, title: string, unit: Curve['kind'], words: string): Curve => ({
     id,
@@ -62,7 +62,10 @@ export const curveFor = (
 }
 
 /** A line for each time that the problem appeared. */
-export const marksFor = ({ seenSince }: Incident, log: readonly LogEntry[]): Mark[] => [
+export const marksFor = (
+  { seenSince }: Incident,
+  log: readonly IncidentLogEntry[],
+): GraphMark[] => [
   { at: seenSince, text: 'detected' },
   ...log.filter(({ what }) => what === 'returned').map(({ at }) => ({ at, text: 'reopened' })),
 ]
@@ -87,7 +90,9 @@ const forecastText = ({ full }: Outlook): string => {
 }
 
 /** How much a full disk has grown, and when it will have no room left. */
-export const outlookRows = (readings: Readings | undefined): [label: string, value: string][] => {
+export const outlookRows = (
+  readings: IncidentCurves | undefined,
+): [label: string, value: string][] => {
   if (!readings?.disk?.outlook) return []
   const { outlook, isShare } = readings.disk
   return [

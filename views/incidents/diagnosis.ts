@@ -2,9 +2,9 @@
 
 import { html } from 'hono/html'
 import type {
-  Diagnosis,
+  InvestigationDiagnosis,
   ProposedEdit,
-  Reading,
+  ToolReading,
 } from '../../lib/assistant/investigations/diagnosis.ts'
 import type { Investigation } from '../../lib/assistant/investigations/investigations.ts'
 import { minutes } from '../../lib/base/clock.ts'
@@ -59,7 +59,7 @@ const OUTCOMES: Record<JobState, string> = {
 export const isModelAtWork = ({ investigation }: IncidentPage): boolean =>
   investigation?.mandate !== undefined && investigation.job.state === 'running'
 
-const nameButton = ({ edit, cure, step, workedAt }: Diagnosis): string | undefined => {
+const nameButton = ({ edit, cure, step, workedAt }: InvestigationDiagnosis): string | undefined => {
   if (workedAt) return cure && 'Show the fix that worked'
   return edit || cure ? 'Show the proposed fix' : step?.text
 }
@@ -105,7 +105,11 @@ export const fixerButton = ({ incident, fixer }: IncidentPage): Html | '' =>
     ? html`<form method="post" action="${paths.investigation(incident.id, 'mandate')}">${button({ text: `Let ${shown(fixer)} fix it…` })}</form>`
     : ''
 
-const drawProposal = (m: IncidentPage, diagnosis: Diagnosis, job: number): Html | '' => {
+const drawProposal = (
+  m: IncidentPage,
+  diagnosis: InvestigationDiagnosis,
+  job: number,
+): Html | '' => {
   const { edit, cure } = diagnosis
   if (cure)
     return html`<details><summary>Proposed script: ${shown(cure.purpose)}</summary><pre>${cure.script}</pre></details>`
@@ -119,18 +123,18 @@ const passages = ({ edits }: ProposedEdit): Html =>
   )}`
 
 /** `[1]` leads to its reading. Nothing else in the words of a model becomes a link. */
-const withLinks = ({ text, evidence }: Diagnosis) =>
+const withLinks = ({ text, evidence }: InvestigationDiagnosis) =>
   text.split(/(\[\d+\])/).map((part) => {
     const cited = evidence.find(({ number }) => part === `[${number}]`)
     return cited ? html`<a href="#reading-${cited.number}">${part}</a>` : part
   })
 
-const reading = (r: Reading) =>
+const reading = (r: ToolReading) =>
   html`<details><summary>[${r.number}] <code>${callText(r)}</code></summary><pre id="reading-${r.number}">${r.text}</pre></details>`
 
 const plan = (
   { incident, mayAct, investigation }: IncidentPage,
-  { plan: steps, step, hasReadFiles }: Diagnosis,
+  { plan: steps, step, hasReadFiles }: InvestigationDiagnosis,
   job: number,
 ) => {
   if (steps.length === 0)
@@ -147,7 +151,7 @@ const questionForm = ({ incident }: IncidentPage) =>
   html`<form class="stack" method="post" action="${paths.investigation(incident.id, 'conversation')}">
 ${field({ id: 'question', name: 'text', label: 'Ask about it', required: true })}<div class="steps">${button({ text: 'Ask' })}</div></form>`
 
-export const diagnosisText = ({ text, evidence, plan: steps }: Diagnosis): string =>
+export const diagnosisText = ({ text, evidence, plan: steps }: InvestigationDiagnosis): string =>
   [
     text,
     '',

@@ -7,16 +7,16 @@ import { shownListing } from '../safety/listings.ts'
 import { withPathBreaks } from './path-breaks.ts'
 
 /** `subject` is the path of a file, or else the title. Each line begins with `-`, `+` or a space. */
-export type Difference = { title: string; lines: string[]; subject?: string }
+export type DiffView = { title: string; lines: string[]; subject?: string }
 
 const MOST_LINES = 6
 const MOST_COLUMNS = 100
 
-const listDiffering = ({ title, lines }: Difference): string[] =>
+const listDiffering = ({ title, lines }: DiffView): string[] =>
   shownListing({ title, lines: lines.filter((line) => /^[+-]/.test(line)) }).lines
 
 /** Identifies what a reader sees. A difference that is not drawn whole has no digest. */
-export const digestDifference = (difference: Difference | undefined): string | undefined => {
+export const digestDifference = (difference: DiffView | undefined): string | undefined => {
   if (!difference) return undefined
   const { title, subject = title } = difference
   const lines = listDiffering(difference)
@@ -27,7 +27,7 @@ export const digestDifference = (difference: Difference | undefined): string | u
   return createHash('sha256').update(text).digest('base64url').slice(0, 22)
 }
 
-export const drawDifference = (difference: Difference | undefined): Html | '' => {
+export const drawDifference = (difference: DiffView | undefined): Html | '' => {
   const lines = difference ? listDiffering(difference) : []
   if (!difference || lines.length === 0) return ''
   const rows = lines.slice(0, MOST_LINES).map((line) => {

@@ -10,10 +10,10 @@ import { paths } from '../../lib/base/urls.ts'
 import type { Cause } from '../../lib/incidents/diagnosis/reasons.ts'
 import type { KeptNote } from '../../lib/incidents/kept-notes.ts'
 import type { NextStep } from '../../lib/incidents/problems/problems.ts'
-import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
+import type { Incident, IncidentLogEntry } from '../../lib/incidents/store.ts'
 import { formLinks } from '../cluster/filters.ts'
 import { curvePanel } from '../cluster/graphs.ts'
-import { head, type PageBody, type Pair, pairs } from '../cluster/page-header.ts'
+import { type HeaderFact, head, type PageBody, pairs } from '../cluster/page-header.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { button, linkButton } from '../components/button.ts'
 import { fold, panel } from '../components/panel.ts'
@@ -33,7 +33,7 @@ import {
 } from '../panels/incidents.ts'
 import { changeLines, changesJson, changesPanel, listChangeAssets } from './changes.ts'
 import { type CloserLook, closerLookSlot, lastLinesPanel } from './closer-look.ts'
-import { curveFor, incidentAssets, marksFor, outlookRows, type Readings } from './curves.ts'
+import { curveFor, type IncidentCurves, incidentAssets, marksFor, outlookRows } from './curves.ts'
 import {
   diagnosisBlock,
   fixerButton,
@@ -47,9 +47,9 @@ import {
   drawMainButton,
   drawRefusal,
   findDifference,
+  type IncidentLead,
   isOffering,
   LEAD_ASSETS,
-  type Lead,
   tellPlan,
   tellProblem,
 } from './lead.ts'
@@ -60,14 +60,14 @@ import { withPathBreaks } from './path-breaks.ts'
 import { approvalForm, objectPage, remedyFor, stepButton } from './remedy.ts'
 import { rowText, steps, type TimelineRow, timelineOf } from './story.ts'
 
-export type IncidentPage = Lead & {
-  log: readonly LogEntry[]
+export type IncidentPage = IncidentLead & {
+  log: readonly IncidentLogEntry[]
   /** Empty for those who may only look: a note may hold a command. */
   notes: readonly KeptNote[]
   /** Earlier incidents of the same object, the newest first. */
   earlier: readonly Incident[]
   /** Readings of the object around the time; undefined = none are kept. */
-  readings?: Readings | undefined
+  readings?: IncidentCurves | undefined
   /** The name of the person who reads the page. */
   reader?: string | undefined
   /** Its cause and `lastError`, in the order of its alert. */
@@ -203,9 +203,9 @@ const lastedWords = ({ incident, now }: IncidentPage): string => {
 
 const evidencePanel = ({ incident: i, now, readings, explanation }: IncidentPage): Html => {
   const object = objectPage(i.object)
-  const rows: Pair[] = [
+  const rows: HeaderFact[] = [
     ['Object', object ? html`<a href="${object}">${shown(i.name)}</a>` : shown(i.name)],
-    ...i.evidence.map((e): Pair => [shown(e.label), shown(e.value)]),
+    ...i.evidence.map((e): HeaderFact => [shown(e.label), shown(e.value)]),
     ...outlookRows(readings),
   ]
   return panel({
@@ -223,7 +223,7 @@ const reasonForm = ({ id }: Incident): Html =>
 const checkForm = ({ id }: Incident): Html =>
   html`<form method="post" action="${paths.incidentAction(id, 'check')}">${button({ text: 'Check again' })}</form>`
 
-const curvePanelOf = (m: IncidentPage, readings: Readings): Html | '' => {
+const curvePanelOf = (m: IncidentPage, readings: IncidentCurves): Html | '' => {
   const curve = curveFor(m.incident, readings)
   return curve ? curvePanel(readings.past, curve, marksFor(m.incident, m.log), m) : ''
 }

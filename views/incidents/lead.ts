@@ -12,14 +12,14 @@ import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import { CLEARING, isClearing, shortenPaths, signOf } from '../panels/incidents.ts'
 import { type ChangeList, compareItems } from './changes.ts'
-import { type Difference, digestDifference, drawDifference } from './difference.ts'
+import { type DiffView, digestDifference, drawDifference } from './difference.ts'
 import { type LeaveAlone, leaveAlone, leftAloneNotes } from './leave-alone.ts'
 import { type AwaitedApproval, approvalForm, stepButton } from './remedy.ts'
 
 /** A page that shows a lead lists these among its assets. */
 export const LEAD_ASSETS = ['lead.css'] as const
 
-export type Lead = {
+export type IncidentLead = {
   now: number
   timeZone: string
   incident: Incident
@@ -49,27 +49,27 @@ export const tellProblem = (problem: Told): { verdict: string; why: string } => 
   return { verdict: shown(withStop(headline)), why: shortenPaths(text, problem) }
 }
 
-export const quoteLastError = ({ lastError, incident }: Lead): string =>
+export const quoteLastError = ({ lastError, incident }: IncidentLead): string =>
   lastError ? cut(shortenPaths(shown(lastError), incident), 200) : ''
 
 /** The likeliest suspect is the evidence. Settings and versions count only if they are the cause. */
-export const findDifference = ({ changes, incident }: Lead): Difference | undefined => {
+export const findDifference = ({ changes, incident }: IncidentLead): DiffView | undefined => {
   const change = changes?.changes.find(({ isSuspect }) => isSuspect)
   const isCause = incident.outage?.suspects?.[0]?.isCause
   return change?.differences?.[0] ?? (change && isCause ? compareItems(change) : undefined)
 }
 
-export const drawEvidence = (m: Lead): Html => {
+export const drawEvidence = (m: IncidentLead): Html => {
   const error = quoteLastError(m)
   return html`${error ? html`<p class="logged">${error}</p>` : ''}${drawDifference(findDifference(m))}`
 }
 
 /** Nothing is offered while a repair runs. */
-export const isOffering = ({ mayAct, job, incident }: Lead): boolean =>
+export const isOffering = ({ mayAct, job, incident }: IncidentLead): boolean =>
   mayAct && job?.state !== 'running' && !isClearing(incident)
 
 /** The next step does not name a button that stands beside it. */
-export const tellPlan = (m: Lead): string => {
+export const tellPlan = (m: IncidentLead): string => {
   const { step, incident } = m
   if (isClearing(incident)) return CLEARING
   if (m.isLeftAlone) return ''
@@ -78,7 +78,7 @@ export const tellPlan = (m: Lead): string => {
 }
 
 /** A repair names the diff that stands beside its button, and then needs no confirmation of the same lines. */
-export const drawMainButton = (m: Lead, isBesideDifference: boolean): Html | '' => {
+export const drawMainButton = (m: IncidentLead, isBesideDifference: boolean): Html | '' => {
   const offered = isOffering(m) ? m.step?.button : undefined
   if (!offered) return ''
   const { runbook } = offered
@@ -92,7 +92,7 @@ export const drawMainButton = (m: Lead, isBesideDifference: boolean): Html | '' 
 }
 
 /** Advice and a failed job do not end by themselves, so they are dismissed rather than left alone. */
-export const drawRefusal = (m: Lead): Html | '' => {
+export const drawRefusal = (m: IncidentLead): Html | '' => {
   const { id, kind, state } = m.incident
   if (!m.mayAct || m.isLeftAlone || isClearing(m.incident)) return ''
   if (!m.isOptional && kind !== 'job.failed') return leaveAlone(m.leaveAlone)
@@ -102,7 +102,7 @@ export const drawRefusal = (m: Lead): Html | '' => {
 }
 
 /** `isBrief` leaves out the evidence. */
-export const incidentLead = (m: Lead, { isBrief = false } = {}): Html => {
+export const incidentLead = (m: IncidentLead, { isBrief = false } = {}): Html => {
   const { incident, approval, mayAct } = m
   const { verdict, why } = tellProblem(incident)
   const href = paths.incident(incident.id)

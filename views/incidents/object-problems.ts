@@ -10,7 +10,7 @@ import { nothing } from '../cluster/loaded.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { button } from '../components/button.ts'
 import { field } from '../components/field.ts'
-import { glyph, type State } from '../components/icons.ts'
+import { glyph, type StateSign } from '../components/icons.ts'
 import { panel } from '../components/panel.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
@@ -55,7 +55,7 @@ export const offForm = ({ id, kind, name }: Incident): Html | '' =>
 /** The sign of its worst problem, for the head of its page; undefined = nothing needs somebody. */
 export const worstSign = ({
   open,
-}: ObjectProblems): { state: State; label: string } | undefined => {
+}: ObjectProblems): { state: StateSign; label: string } | undefined => {
   const [worst] = open.filter(({ severity }) => severity !== 'info')
   return worst && { state: signOf(worst)[0], label: shown(worst.says) }
 }

@@ -3,7 +3,7 @@ import { html } from 'hono/html'
 import type { AppError } from '../../lib/base/errors.ts'
 import { age, bytes, count, freeing } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Part, ShownItem, SpaceLook } from '../../lib/jobs/space/types.ts'
+import type { ShownItem, SpaceLook, SpacePart } from '../../lib/jobs/space/types.ts'
 import { errorBody } from '../cluster/loaded.ts'
 import type { PageBody } from '../cluster/page-header.ts'
 import { button } from '../components/button.ts'
@@ -24,13 +24,13 @@ type SpacePage = Host & {
 /** A share of the part's own size. */
 const NOTABLE_GROWTH = 0.02
 
-const changeOf = ({ growth = 0, size, writtenAt }: Part, { look, now }: SpacePage): string => {
+const changeOf = ({ growth = 0, size, writtenAt }: SpacePart, { look, now }: SpacePage): string => {
   if (growth > size * NOTABLE_GROWTH)
     return `has grown by ${bytes(growth)} in ${age(look.comparedAt, now)}`
   return writtenAt ? `last written ${age(Math.min(writtenAt, now), now)} ago` : ''
 }
 
-const partRow = (part: Part, m: SpacePage): Html =>
+const partRow = (part: SpacePart, m: SpacePage): Html =>
   html`<li><span>${part.name} <span class="note">${changeOf(part, m)}</span></span><b>${bytes(part.size)}</b>${meter({ value: part.size / m.look.use.used })}</li>`
 
 /** More names than these are folded, so that the button stays in sight. */

@@ -3,11 +3,11 @@
 import { html } from 'hono/html'
 import { capitalised, withStop } from '../../lib/base/format.ts'
 import { actionSentence, withoutPaths, YOU } from '../../lib/base/sentences/actions.ts'
-import { joinActions, type Progress } from '../../lib/base/sentences/facts.ts'
+import { type ActionProgress, joinActions } from '../../lib/base/sentences/facts.ts'
 import { endText } from '../../lib/base/sentences/incidents.ts'
-import type { LogEntry } from '../../lib/incidents/store.ts'
+import type { IncidentLogEntry } from '../../lib/incidents/store.ts'
 import { whenOf } from '../cluster/time-range.ts'
-import { glyph, type State } from '../components/icons.ts'
+import { glyph, type StateSign } from '../components/icons.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
@@ -16,14 +16,14 @@ import { withPathBreaks } from './path-breaks.ts'
 type Now = { now: number; timeZone: string }
 
 /** One thing that happened. `author`: of a note, whose text does not name them. */
-export type TimelineRow = { at: number; text: string; sign: State; author?: string | undefined }
+export type TimelineRow = { at: number; text: string; sign: StateSign; author?: string | undefined }
 
 /** Only an action has a `round`, which counts how often its incident had been reopened. */
 type Row = TimelineRow & { round: number | undefined }
 
 /** `isExplained`: a row before the end names the action that brought it. */
 const textOf = (
-  { what, text, who, action, cause }: LogEntry,
+  { what, text, who, action, cause }: IncidentLogEntry,
   isExplained: boolean,
   reason: string | undefined,
 ): string => {
@@ -40,7 +40,7 @@ const textOf = (
   return `${actionSentence(who ?? 'Somebody', phrase, result ? 'begun' : outcome)} ${reason ?? result ?? ''}`.trim()
 }
 
-const signs: { [key in LogEntry['what'] | Progress]?: State } = {
+const signs: { [key in IncidentLogEntry['what'] | ActionProgress]?: StateSign } = {
   opened: 'attention',
   returned: 'attention',
   worse: 'failed',
@@ -51,7 +51,7 @@ const signs: { [key in LogEntry['what'] | Progress]?: State } = {
 /** A repair notes the error of its action right after that action has failed. */
 const NOTED_WITHIN_MS = 5000
 
-const listErrorNotes = (log: readonly LogEntry[]): LogEntry[] =>
+const listErrorNotes = (log: readonly IncidentLogEntry[]): IncidentLogEntry[] =>
   log.filter(({ what, who, at }, index) => {
     const last = log[index - 1]
     return (
@@ -63,7 +63,7 @@ const listErrorNotes = (log: readonly LogEntry[]): LogEntry[] =>
   })
 
 /** The row of the action says already what has failed. */
-const extractReason = ({ text }: LogEntry): string =>
+const extractReason = ({ text }: IncidentLogEntry): string =>
   capitalised(withoutPaths(text).replace(/^.*? failed: /, ''))
 
 /** Of the same try, only the last one keeps its row. */
@@ -77,7 +77,7 @@ const joinTries = (rows: readonly Row[]): TimelineRow[] =>
   })
 
 /** The log as people read it. A step gets its tick only if the incident has ended after it. */
-export const timelineOf = (log: readonly LogEntry[], reader?: string): TimelineRow[] => {
+export const timelineOf = (log: readonly IncidentLogEntry[], reader?: string): TimelineRow[] => {
   const rows: Row[] = []
   let actor: string | undefined
   let round = 0

@@ -1,13 +1,13 @@
 /** Work that has been announced on a guest, in words and as JSON. */
 import { timeOfDay } from '../../lib/base/format.ts'
-import type { Announcement } from '../../lib/incidents/diagnosis/presence/announcements.ts'
+import type { WorkAnnouncement } from '../../lib/incidents/diagnosis/presence/announcements.ts'
 import { isoOr } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 
 export type GuestWork = {
   /** With its site: `berlin:303`. */
   vmid: string
-  announced: Announcement | undefined
+  announced: WorkAnnouncement | undefined
 }
 
 export const workText = ({ announced }: GuestWork, timeZone: string): string =>

@@ -4,7 +4,7 @@ import { isKeyOf, keyOf } from '../../lib/base/keys.ts'
 import { isOutage, isServiceOutage, nameSubject } from '../../lib/base/sentences/problem.ts'
 import { guestRef, keyIn, refIn, siteOfKey } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { JudgedApplication, State } from '../../lib/cluster/applications/types.ts'
+import type { ApplicationState, JudgedApplication } from '../../lib/cluster/applications/types.ts'
 import type { ClusterSnapshot, GuestState, NodeState } from '../../lib/cluster/state/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import { type JudgedCheck, judged, type Status } from '../checks/state.ts'
@@ -13,16 +13,16 @@ import { groupBy } from './group-by.ts'
 import { listUrgent } from './state.ts'
 
 /** `affected`: it is down because something else is. `off`: it is off on purpose. */
-export type Health = 'up' | 'off' | 'unknown' | 'unsteady' | 'affected' | 'cause'
+export type ReadingHealth = 'up' | 'off' | 'unknown' | 'unsteady' | 'affected' | 'cause'
 
-export type Reading = {
+export type RingReading = {
   /** A `service` has a check, and `unchecked` is an application without one. */
   kind: 'service' | 'unchecked' | 'guest' | 'node' | 'cause'
   /** Readings with one place share a segment's room, so that an outage moves no other segment. */
   place: string
   name: string
   href: string
-  is: Health
+  is: ReadingHealth
   checks?: readonly string[]
   application?: JudgedApplication
   /** The most urgent outage that it causes or suffers. */
@@ -32,12 +32,13 @@ export type Reading = {
   guest?: GuestState | undefined
   node?: NodeState | undefined
   /** The reading whose room a cause shares. */
-  beside?: Reading
+  beside?: RingReading
 }
 
-export const isDown = ({ is }: Pick<Reading, 'is'>): boolean => is === 'cause' || is === 'affected'
+export const isDown = ({ is }: Pick<RingReading, 'is'>): boolean =>
+  is === 'cause' || is === 'affected'
 
-const HEALTH: Record<Status, Health> = {
+const HEALTH: Record<Status, ReadingHealth> = {
   up: 'up',
   down: 'cause',
   flapping: 'unsteady',
@@ -47,7 +48,7 @@ const HEALTH: Record<Status, Health> = {
   paused: 'off',
 }
 
-const readCheck = ({ check: { name }, is, guest }: JudgedCheck, node?: NodeState): Reading => ({
+const readCheck = ({ check: { name }, is, guest }: JudgedCheck, node?: NodeState): RingReading => ({
   kind: 'service',
   place: keyOf('check', name),
   name,
@@ -58,7 +59,7 @@ const readCheck = ({ check: { name }, is, guest }: JudgedCheck, node?: NodeState
   node,
 })
 
-export const WORST_FIRST: readonly Health[] = [
+export const WORST_FIRST: readonly ReadingHealth[] = [
   'cause',
   'affected',
   'unsteady',
@@ -68,7 +69,7 @@ export const WORST_FIRST: readonly Health[] = [
 ]
 
 /** An application without a check goes red only with an incident. */
-const UNCHECKED_HEALTH: Record<State, Health> = {
+const UNCHECKED_HEALTH: Record<ApplicationState, ReadingHealth> = {
   up: 'up',
   degraded: 'unsteady',
   down: 'unsteady',
@@ -80,10 +81,10 @@ const UNCHECKED_HEALTH: Record<State, Health> = {
 const readServices = (
   applications: readonly JudgedApplication[],
   judgedChecks: readonly JudgedCheck[],
-  { guest, node }: Pick<Reading, 'guest' | 'node'>,
-): Reading[] => {
+  { guest, node }: Pick<RingReading, 'guest' | 'node'>,
+): RingReading[] => {
   const rest = new Map(judgedChecks.map((one) => [one.check.name, readCheck(one, node)]))
-  const readings: Reading[] = []
+  const readings: RingReading[] = []
   for (const application of applications) {
     const { id: place, name, checks, state } = application
     const href = paths.app(place)
@@ -110,14 +111,14 @@ const readServices = (
   return [...readings, ...rest.values()]
 }
 
-export const judgeGuest = ({ condition }: GuestState): Health => {
+export const judgeGuest = ({ condition }: GuestState): ReadingHealth => {
   if (condition === 'running') return 'up'
   return condition === 'stopped' || condition === 'paused' ? 'off' : 'unknown'
 }
 
 export const keyOfGuest = (guest: GuestState): string => keyOf('guest', guestRef(guest))
 
-const readGuest = (guest: GuestState, node: NodeState): Reading => ({
+const readGuest = (guest: GuestState, node: NodeState): RingReading => ({
   kind: 'guest',
   place: keyOfGuest(guest),
   name: guest.name,
@@ -127,12 +128,12 @@ const readGuest = (guest: GuestState, node: NodeState): Reading => ({
   node,
 })
 
-export const judgeNode = ({ reach, planned }: NodeState): Health => {
+export const judgeNode = ({ reach, planned }: NodeState): ReadingHealth => {
   if (reach === 'online') return 'up'
   return planned ? 'off' : 'unknown'
 }
 
-const readEmptyNode = (node: NodeState): Reading => ({
+const readEmptyNode = (node: NodeState): RingReading => ({
   kind: 'node',
   place: keyOf('node', node.name),
   name: node.name,
@@ -142,7 +143,7 @@ const readEmptyNode = (node: NodeState): Reading => ({
 })
 
 /** The order depends on names and numbers alone, so that an owner learns his ring. */
-const listPlaces = (snapshot: ClusterSnapshot, extra: PanelData): Reading[] => {
+const listPlaces = (snapshot: ClusterSnapshot, extra: PanelData): RingReading[] => {
   const checks = judged(snapshot, extra)
     .filter(({ check }) => check.origin !== 'environment')
     .sort((a, b) => (a.check.name < b.check.name ? -1 : 1))
@@ -160,7 +161,7 @@ const listPlaces = (snapshot: ClusterSnapshot, extra: PanelData): Reading[] => {
     extra.applications?.() ?? [],
     ({ site, machine }) => machine && keyIn(site, machine),
   )
-  const readAll = (key?: string, place: Pick<Reading, 'guest' | 'node'> = {}): Reading[] =>
+  const readAll = (key?: string, place: Pick<RingReading, 'guest' | 'node'> = {}): RingReading[] =>
     readServices(applicationsOf.get(key) ?? [], checksOf.get(key) ?? [], place)
   const hosted = snapshot.nodes.flatMap((node) => {
     const inGuests = (guestsOf.get(node.name) ?? []).flatMap((guest) => {
@@ -173,12 +174,12 @@ const listPlaces = (snapshot: ClusterSnapshot, extra: PanelData): Reading[] => {
   return [...hosted, ...readAll()]
 }
 
-const liesOn = ({ guest, node, place }: Reading, object: string): boolean =>
+const liesOn = ({ guest, node, place }: RingReading, object: string): boolean =>
   place === object ||
   (guest !== undefined && keyOfGuest(guest) === object) ||
   (node !== undefined && keyOf('node', node.name) === object)
 
-const isVictim = (reading: Reading, problem: PresentProblem): boolean => {
+const isVictim = (reading: RingReading, problem: PresentProblem): boolean => {
   const { kind, checks, guest, node, is } = reading
   if (is === 'off' || reading.isBlamed) return false
   const site = siteOfKey(problem.object)
@@ -192,7 +193,7 @@ const isVictim = (reading: Reading, problem: PresentProblem): boolean => {
   return node?.reach !== 'online' && kind === 'service'
 }
 
-const isOwnReading = (reading: Reading, { outage, object }: PresentProblem): boolean => {
+const isOwnReading = (reading: RingReading, { outage, object }: PresentProblem): boolean => {
   const { place, checks = [], application } = reading
   if (place === object || checks.some((name) => outage?.checks.includes(name))) return true
   const failed = outage?.checks.length === 0 ? outage.diagnoses[0]?.service : undefined
@@ -210,7 +211,7 @@ export const nameCause = (problem: PresentProblem): string => {
 }
 
 /** A cause without a reading of its own, such as a storage, gets one beside its first victim. */
-const markOutage = (readings: Reading[], problem: PresentProblem): void => {
+const markOutage = (readings: RingReading[], problem: PresentProblem): void => {
   const { incident } = problem
   const href = paths.incident(incident)
   const own = readings.filter((one) => isOwnReading(one, problem))
@@ -223,7 +224,7 @@ const markOutage = (readings: Reading[], problem: PresentProblem): void => {
   const { place, node } = beside
   const guest = isKeyOf('guest', problem.object) ? beside.guest : undefined
   const name = nameCause(problem)
-  const cause: Reading = {
+  const cause: RingReading = {
     kind: 'cause',
     is: 'cause',
     isBlamed: true,
@@ -238,13 +239,13 @@ const markOutage = (readings: Reading[], problem: PresentProblem): void => {
 }
 
 /** The ring and the tiles of one update get the same data, which nobody changes afterwards. */
-const computed = new WeakMap<PanelData, { snapshot: ClusterSnapshot; readings: Reading[] }>()
+const computed = new WeakMap<PanelData, { snapshot: ClusterSnapshot; readings: RingReading[] }>()
 
 /** Includes the applications that their owner has hidden. */
 export const listAllReadings = (
   snapshot: ClusterSnapshot,
   extra: PanelData,
-): readonly Reading[] => {
+): readonly RingReading[] => {
   const known = computed.get(extra)
   if (known?.snapshot === snapshot) return known.readings
   const readings = listPlaces(snapshot, extra)
@@ -255,8 +256,8 @@ export const listAllReadings = (
 }
 
 /** An application that its owner has hidden appears only while it is down. */
-export const isShown = (reading: Reading): boolean =>
+export const isShown = (reading: RingReading): boolean =>
   !reading.application?.isHidden || isDown(reading)
 
-export const listReadings = (snapshot: ClusterSnapshot, extra: PanelData): Reading[] =>
+export const listReadings = (snapshot: ClusterSnapshot, extra: PanelData): RingReading[] =>
   listAllReadings(snapshot, extra).filter(isShown)

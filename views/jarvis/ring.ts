@@ -21,15 +21,15 @@ import { gistOf } from './briefing.ts'
 import { groupBy } from './group-by.ts'
 import { HALF_HEIGHT, HALF_WIDTH, type Label, placeLabels } from './labels.ts'
 import {
-  type Health,
   isDown,
   judgeGuest,
   judgeNode,
   keyOfGuest,
   listReadings,
-  type Reading,
+  type ReadingHealth,
+  type RingReading,
 } from './readings.ts'
-import { divideRing, joinNeighbours, type Segment, type Span } from './segments.ts'
+import { divideRing, joinNeighbours, type RingSpan, type Segment } from './segments.ts'
 import { findState, isBlind, type JarvisState, listUrgent, STATE_WORDS } from './state.ts'
 
 /** The size `panel` has no names, and the lists beside it take its place for the keyboard. */
@@ -40,7 +40,7 @@ const RADII = { services: 238, guests: 207, nodes: 172, cpu: 157, day: 116, core
 const NOON = -90
 const LETTER = 7.2
 
-const HEALTH_WORDS: Record<Health, string> = {
+const HEALTH_WORDS: Record<ReadingHealth, string> = {
   up: 'up',
   off: 'off',
   unknown: 'no data',
@@ -50,13 +50,13 @@ const HEALTH_WORDS: Record<Health, string> = {
 }
 
 /** The gap between two arcs is as wide on every radius. */
-const traceArc = (radius: number, { from, to }: Span, filled = 1): string => {
+const traceArc = (radius: number, { from, to }: RingSpan, filled = 1): string => {
   const gap = Math.min(220 / radius, (to - from) / 6)
   const start = NOON + from + gap
   return arc(0, radius, start, start + (to - from - 2 * gap) * filled)
 }
 
-type Link = { kind: string; is?: Health; href: string; title: string }
+type Link = { kind: string; is?: ReadingHealth; href: string; title: string }
 
 const drawLink = ({ kind, is, href, title }: Link, size: RingSize, body: Html): Html =>
   html`<a class="${kind}" href="${href}"${is ? html` data-is="${is}"` : ''}${size === 'panel' ? html` tabindex="-1"` : ''}><title>${title}</title>${body}</a>`
@@ -85,7 +85,7 @@ const drawService = (segment: Segment, label: Label | undefined, size: RingSize)
 }
 
 /** A name in the lower half runs against the clock, so that it stands upright. */
-const writeAlong = (radius: number, { from, to }: Span, name: string): Html | '' => {
+const writeAlong = (radius: number, { from, to }: RingSpan, name: string): Html | '' => {
   const half = Math.min(60, (to - from) / 2)
   const letters = Math.floor((radius * half * Math.PI) / 90 / LETTER) - 2
   if (letters < Math.min(name.length, 6)) return ''
@@ -191,13 +191,16 @@ const drawRepairs = ({ repairedToday, timeZone }: PanelData, size: RingSize): Ht
   )
 
 /** Without checks and applications, the guests are counted. */
-const listCounted = (readings: readonly Reading[]): [noun: string, counted: Reading[]] => {
+const listCounted = (readings: readonly RingReading[]): [noun: string, counted: RingReading[]] => {
   const services = readings.filter(({ kind }) => kind === 'service' || kind === 'unchecked')
   const all = services.length > 0 ? services : readings.filter(({ kind }) => kind === 'guest')
   return [services.length > 0 ? 'app' : 'guest', all.filter(({ is }) => is !== 'off')]
 }
 
-const summarise = (readings: readonly Reading[], problems: readonly PresentProblem[]): string => {
+const summarise = (
+  readings: readonly RingReading[],
+  problems: readonly PresentProblem[],
+): string => {
   const [noun, counted] = listCounted(readings)
   const down = counted.filter(isDown).length
   if (down > 0 && noun === 'app') return `${count(down, noun)} down`
@@ -207,7 +210,7 @@ const summarise = (readings: readonly Reading[], problems: readonly PresentProbl
 }
 
 /** The panel has no room for names around the ring, so its centre names what is down. */
-const nameDown = (readings: readonly Reading[]): string => {
+const nameDown = (readings: readonly RingReading[]): string => {
   const [first, ...others] = readings.filter(({ is }) => is === 'cause')
   if (!first) return ''
   return others.length > 0

@@ -7,7 +7,7 @@ import { paths } from '../../lib/base/urls.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { linkButton } from '../components/button.ts'
-import { askForm, conversationLog, type LogView } from '../components/chat-turn.ts'
+import { askForm, type ChatLogView, conversationLog } from '../components/chat-turn.ts'
 import { glyph } from '../components/icons.ts'
 import { panel } from '../components/panel.ts'
 import { iso } from '../components/panel-frame.ts'
@@ -152,7 +152,7 @@ export const screenBriefing = (m: BriefingView): Html => {
   return frame(m, html`${head}${say(news)}${say(need)}${review}${drawOthers(m)}${rows}`)
 }
 
-export const jarvisScreen = (ring: Html, m: BriefingView, chat: LogView | undefined): Html =>
+export const jarvisScreen = (ring: Html, m: BriefingView, chat: ChatLogView | undefined): Html =>
   html`<main id="main" class="presence" tabindex="-1"><div class="speech">${screenBriefing(m)}${
     chat
       ? html`${conversationLog(chat)}${askForm({ action: paths.chat(), conversation: chat.conversation })}`

@@ -4,10 +4,10 @@ import { count } from '../../lib/base/format.ts'
 import { DEFAULT_SITE, guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { groupBy } from './group-by.ts'
-import { isDown, type Reading, WORST_FIRST } from './readings.ts'
+import { isDown, type RingReading, WORST_FIRST } from './readings.ts'
 
-export type Span = { from: number; to: number }
-export type Segment = Span & Omit<Reading, 'place'>
+export type RingSpan = { from: number; to: number }
+export type Segment = RingSpan & Omit<RingReading, 'place'>
 
 /** With more places, a segment would be shorter than 24 px on the full screen. */
 const MOST_PLACES = 60
@@ -17,7 +17,7 @@ type Group = { name: string; href: string }
 const ELSEWHERE: Group = { name: 'Other services', href: paths.apps() }
 
 /** `findKey` runs for every guest at each update, so it builds no text. */
-type Grouping = { findKey(reading: Reading): unknown; describe(reading: Reading): Group }
+type Grouping = { findKey(reading: RingReading): unknown; describe(reading: RingReading): Group }
 
 /** Each way of grouping is coarser than the one before it. */
 const GROUPINGS: Grouping[] = [
@@ -42,9 +42,9 @@ const GROUPINGS: Grouping[] = [
   },
 ]
 
-type Piece = Omit<Segment, keyof Span>
+type Piece = Omit<Segment, keyof RingSpan>
 
-const merge = (readings: readonly Reading[], name: string, href: string): Piece => {
+const merge = (readings: readonly RingReading[], name: string, href: string): Piece => {
   const { guest, node } = readings[0]!
   return {
     kind: readings.length === 1 ? readings[0]!.kind : 'service',
@@ -58,8 +58,8 @@ const merge = (readings: readonly Reading[], name: string, href: string): Piece 
 
 /** What is down keeps its own segment while there is room, and causes get that room first. */
 const listPieces = (
-  readings: readonly Reading[],
-  groupOf: (reading: Reading) => Group,
+  readings: readonly RingReading[],
+  groupOf: (reading: RingReading) => Group,
   degrees: number,
 ): Piece[] => {
   const down = readings.filter(isDown)
@@ -75,7 +75,7 @@ const listPieces = (
   return pieces
 }
 
-export const divideRing = (readings: readonly Reading[]): Segment[] => {
+export const divideRing = (readings: readonly RingReading[]): Segment[] => {
   const fits = ({ findKey }: Grouping): boolean => {
     const keys = new Set<unknown>()
     return readings.every((one) => keys.add(findKey(one.beside ?? one)).size <= MOST_PLACES)
@@ -97,8 +97,8 @@ export const divideRing = (readings: readonly Reading[]): Segment[] => {
 export const joinNeighbours = <Host>(
   segments: readonly Segment[],
   hostOf: (segment: Segment) => Host | undefined,
-): (Span & { host: Host; above: Segment[] })[] => {
-  const runs: (Span & { host: Host; above: Segment[] })[] = []
+): (RingSpan & { host: Host; above: Segment[] })[] => {
+  const runs: (RingSpan & { host: Host; above: Segment[] })[] = []
   segments.forEach((segment, index) => {
     const host = hostOf(segment)
     if (host === undefined) return

@@ -16,9 +16,9 @@ export const STATE_WORDS = {
   blind: 'No data',
 } as const
 
-export type Activity = keyof typeof STATE_WORDS
+export type JarvisActivity = keyof typeof STATE_WORDS
 export type JarvisState = {
-  is: Activity
+  is: JarvisActivity
   problem?: PresentProblem | undefined
   progress?: RepairProgress | undefined
 }
@@ -30,7 +30,7 @@ const EXAMINED_MS = minutes(5)
 export const listUrgent = ({ problems = [] }: PanelData): PresentProblem[] =>
   problems.filter(({ severity }) => severity !== 'info')
 
-const findActivityOn = (problem: PresentProblem, extra: PanelData): Activity => {
+const findActivityOn = (problem: PresentProblem, extra: PanelData): JarvisActivity => {
   if (extra.approvalOf?.(problem.incident) !== undefined) return 'waiting'
   if (extra.isInvestigated?.(problem.incident)) return 'examining'
   if (problem.step?.activity) return problem.step.activity
@@ -39,7 +39,7 @@ const findActivityOn = (problem: PresentProblem, extra: PanelData): Activity => 
 }
 
 /** A service that is down comes first. Among equals a repair does, because it is over soon and its owner may be watching. */
-const weigh = ({ is, problem }: { is: Activity; problem: PresentProblem }): number => {
+const weigh = ({ is, problem }: { is: JarvisActivity; problem: PresentProblem }): number => {
   const stopsService = Boolean(isServiceOutage(problem) || problem.affected?.length)
   return 4 * Number(stopsService) + 2 * Number(isOutage(problem)) + Number(is === 'repairing')
 }

@@ -5,7 +5,7 @@ import { stepTitle } from '../../lib/base/display-names.ts'
 import { parseKey } from '../../lib/base/keys.ts'
 import { titleOf } from '../../lib/base/sentences/incidents.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { head, type PageBody, type Pair, pairs } from '../cluster/page-header.ts'
+import { type HeaderFact, head, type PageBody, pairs } from '../cluster/page-header.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { button, linkButton } from '../components/button.ts'
 import { fold, panel } from '../components/panel.ts'
@@ -100,10 +100,10 @@ export const logPanel = ({ job, log, step, now }: JobView & ShownLog): Html =>
 const aboutPanel = (m: JobPage): Html => {
   const { job, now } = m
   const object = objectPage(job.target)
-  const rows: Pair[] = [
+  const rows: HeaderFact[] = [
     ['Started by', shown(job.by.name)],
     ['Started', whenOf(job.startedAt, m)],
-    ...(job.endedAt === undefined ? [] : [['Ended', whenOf(job.endedAt, m)] satisfies Pair]),
+    ...(job.endedAt === undefined ? [] : [['Ended', whenOf(job.endedAt, m)] satisfies HeaderFact]),
   ]
   const own = { id: 'about', title: 'About', now, limit: Number.POSITIVE_INFINITY }
   return panel({

@@ -12,7 +12,7 @@ import type { Approval } from '../../lib/safety/approvals.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { actionWords } from '../components/action-labels.ts'
 import { button } from '../components/button.ts'
-import { glyph, type State } from '../components/icons.ts'
+import { glyph, type StateSign } from '../components/icons.ts'
 import { fold, panel } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
 import { withPathBreaks } from '../incidents/path-breaks.ts'
@@ -37,12 +37,12 @@ export type Standing = {
   step: NextStep | undefined
 }
 
-export type Verdict = {
-  sign: Extract<State, 'working' | 'proven' | 'attention' | 'failed' | 'off'>
+export type JobVerdict = {
+  sign: Extract<StateSign, 'working' | 'proven' | 'attention' | 'failed' | 'off'>
   text: string
 }
 
-export type Progress = Verdict & {
+export type JobProgressView = JobVerdict & {
   title: string
   /** The dialog reads the next state from this address. */
   href: string
@@ -92,7 +92,7 @@ const dropRetold = (steps: readonly StepRow[]): StepRow[] =>
 const stepList = (steps: readonly StepRow[]): Html =>
   html`<ol class="job-steps">${joinRepeats(dropRetold(steps)).map(stepItem)}</ol>`
 
-const verdictLine = ({ sign, text }: Verdict): Html =>
+const verdictLine = ({ sign, text }: JobVerdict): Html =>
   html`${glyph(sign)}<span>${withPathBreaks(shown(withoutPaths(text)))}</span>`
 
 const stopForm = (job: number): Html =>
@@ -111,7 +111,7 @@ export const nextOfIncident = ({ incident, step, isPresent }: Standing): Html | 
   return html`<p>${shown(advice, '')}</p><div class="steps">${main ? stepButton(incident, main, true) : ''}${other ? stepButton(incident, other, false) : ''}</div>`
 }
 
-const nextOf = ({ sign, standing, button: own, title }: Progress): Html | '' => {
+const nextOf = ({ sign, standing, button: own, title }: JobProgressView): Html | '' => {
   if (own)
     return html`<div class="steps">${stepButton({ name: title, severity: 'warn' }, own)}</div>`
   if (sign === 'working' || !standing?.isPresent) return ''
@@ -119,7 +119,7 @@ const nextOf = ({ sign, standing, button: own, title }: Progress): Html | '' => 
 }
 
 /** The dialog replaces each child of the card that has changed, so their number and order are fixed. */
-export const progressCard = (progress: Progress): Html => {
+export const progressCard = (progress: JobProgressView): Html => {
   const { title, href, sign, steps, job, output, standing } = progress
   const isRunning = sign === 'working'
   const mayChange = isRunning || standing?.isPresent
@@ -132,7 +132,7 @@ export const progressCard = (progress: Progress): Html => {
 </section>`
 }
 
-export type ShownRepair = { job: Job; course: JobCourse; verdict: Verdict }
+export type ShownRepair = { job: Job; course: JobCourse; verdict: JobVerdict }
 
 type Repair = {
   now: number

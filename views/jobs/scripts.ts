@@ -4,7 +4,7 @@ import { paths } from '../../lib/base/urls.ts'
 import type { FindingButton } from '../../lib/incidents/problems/types.ts'
 import type { ScriptReport } from '../../lib/jobs/trials/script/record.ts'
 import { block } from '../account/block.ts'
-import { glyph, type State } from '../components/icons.ts'
+import { glyph, type StateSign } from '../components/icons.ts'
 import { fold } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
 import { withPathBreaks } from '../incidents/path-breaks.ts'
@@ -17,7 +17,7 @@ export type ShownScript = ScriptReport & { files: string[]; buttons: FindingButt
 export const listScriptAssets = (scripts: readonly ShownScript[] = []): 'question.css'[] =>
   scripts.length > 0 ? ['question.css'] : []
 
-const tellState = ({ job, part }: ShownScript): [State, string] => {
+const tellState = ({ job, part }: ShownScript): [StateSign, string] => {
   const running = job.steps.find(({ state }) => state === 'running')
   if (running?.name === job.steps[1]?.name) return ['working', 'It is running.']
   if (job.state === 'running') return ['working', running ? `Step: ${nameStep(running)}.` : '']

@@ -7,7 +7,7 @@ import type { Job, StepRow } from '../../lib/base/job.ts'
 import { isKeyOf } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { button } from '../components/button.ts'
-import { glyph, type State } from '../components/icons.ts'
+import { glyph, type StateSign } from '../components/icons.ts'
 import { meter } from '../components/meter.ts'
 import { fold, panel } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
@@ -26,13 +26,13 @@ export type JobView = {
   href?: string
 }
 
-const signs: Record<Job['state'], [State, string]> = {
+const signs: Record<Job['state'], [StateSign, string]> = {
   running: ['working', 'running'],
   done: ['proven', 'done'],
   failed: ['failed', 'failed'],
   cancelled: ['off', 'cancelled'],
 }
-export const stepSigns: Record<StepRow['state'], [State, string]> = {
+export const stepSigns: Record<StepRow['state'], [StateSign, string]> = {
   waiting: ['off', 'pending'],
   running: ['working', 'running'],
   done: ['proven', 'done'],

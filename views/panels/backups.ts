@@ -17,7 +17,7 @@ import {
 } from '../../lib/cluster/backups/condition.ts'
 import { partsOf } from '../../lib/cluster/sites/rows.ts'
 import type { BackupState, ClusterSnapshot } from '../../lib/cluster/state/types.ts'
-import { glyph, type State } from '../components/icons.ts'
+import { glyph, type StateSign } from '../components/icons.ts'
 import { listed } from '../components/labels.ts'
 import { further, iso, jsonOf, named, section, textOf } from '../components/panel-frame.ts'
 import { frameOf } from '../components/panel-state.ts'
@@ -133,7 +133,7 @@ const rowOf = (b: BackupState, standard: Standard): BackupRow => ({
   source: b,
 })
 
-const signs: Record<BackupRow['is'], [State, string]> = {
+const signs: Record<BackupRow['is'], [StateSign, string]> = {
   kept: ['well', 'recent'],
   missed: ['attention', 'missed a run'],
   old: ['attention', 'old'],

@@ -3,7 +3,7 @@ import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import { usd } from '../claude/state.ts'
-import { glyph, type State } from '../components/icons.ts'
+import { glyph, type StateSign } from '../components/icons.ts'
 import { jsonOf, section, textOf } from '../components/panel-frame.ts'
 import { frameOf } from '../components/panel-state.ts'
 import { domId, shown } from '../components/safe-text.ts'
@@ -21,7 +21,7 @@ import type { Drawn, Model, Panel, PanelData } from './types.ts'
 type Row = {
   id: string
   name: string
-  sign: State
+  sign: StateSign
   state: string
   file: string
   place: string

@@ -15,7 +15,7 @@ import { wordsOf } from './event-sentences.ts'
 import { historyOf, isNews } from './history.ts'
 import type { Drawn, EventLine, Model, Panel, PanelData } from './types.ts'
 
-export type EventRow = {
+export type EventPanelRow = {
   id: string
   at: string
   iso: string
@@ -27,7 +27,7 @@ export type EventRow = {
   when: string
 }
 
-type EventsModel = Model<EventRow> & { events: EventLine[] }
+type EventsModel = Model<EventPanelRow> & { events: EventLine[] }
 
 const MOST_ROWS = 25
 const MOST_IN_JSON = 50
@@ -66,7 +66,7 @@ const whenOf = (at: number, { now, timeZone }: PanelData) => {
   return `${Number(full.slice(8, 10))} ${MONTHS[Number(full.slice(5, 7)) - 1]}`
 }
 
-const eventRow = (r: Drawn<EventRow>): Html => {
+const eventRow = (r: Drawn<EventPanelRow>): Html => {
   const time = html`<time datetime="${r.iso}">${r.when}</time>`
   const words = r.href ? html`<a href="${r.href}">${r.words}</a>` : r.words
   return html`<li id="${r.id}" data-severity="${r.severity}">${time}${signOf(r.severity, r.kind)}<p>${words}</p></li>
@@ -83,7 +83,7 @@ export const eventJson = (e: EventLine) => ({
   payload: e.payload,
 })
 
-const columns: TextColumn<EventRow>[] = [
+const columns: TextColumn<EventPanelRow>[] = [
   { head: 'Time', text: (r) => r.at },
   { head: 'Severity', text: (r) => r.severity },
   { head: 'Event', text: (r) => r.words, most: 160 },

@@ -8,13 +8,13 @@ import { type Icon, icon } from '../components/icons.ts'
 import { markup } from '../components/markup.ts'
 import type { Html } from '../layout.ts'
 import type { GuestRow } from './guest-row.ts'
-import type { Drawn, GuestVerb } from './types.ts'
+import type { Drawn, RowVerb } from './types.ts'
 
 type Cell = Drawn<GuestRow>
 
 const drawnIcons = { play: icon('play'), restart: icon('restart'), power: icon('power') }
 
-export const verbLabels: Record<GuestVerb, { text: string; icon: Icon }> = {
+export const verbLabels: Record<RowVerb, { text: string; icon: Icon }> = {
   start: { text: 'Start', icon: 'play' },
   reboot: { text: 'Reboot', icon: 'restart' },
   shutdown: { text: 'Shut down', icon: 'power' },
@@ -32,7 +32,7 @@ type Verb = GuestRow['verbs'][number]
 
 const rowForm = (
   { vmid, name, guarded }: Cell,
-  verb: GuestVerb,
+  verb: RowVerb,
   draw: Parameters<typeof guestForm>[1],
 ): Html => guestForm({ place: 'row', vmid, name, verb, opensCard: guarded !== undefined }, draw)
 

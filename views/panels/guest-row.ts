@@ -8,7 +8,7 @@ import { backupCondition } from '../../lib/cluster/backups/condition.ts'
 import type { CheckState } from '../../lib/cluster/checks/types.ts'
 import type { BackupState, ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
-import type { State } from '../components/icons.ts'
+import type { StateSign } from '../components/icons.ts'
 import {
   guestWords,
   kindWords,
@@ -21,10 +21,10 @@ import {
 import { domId, shown } from '../components/safe-text.ts'
 import { standardOf } from './backups.ts'
 import { isFailing, signOfProblem, worstOf } from './problem-signs.ts'
-import type { ActiveAction, Curve, GuestVerb, PanelData } from './types.ts'
+import type { ActiveAction, LoadCurve, PanelData, RowVerb } from './types.ts'
 
 /** `crashed`: off, although nothing and nobody stopped it. */
-export type GuestCondition = GuestState['condition'] | 'crashed'
+export type ShownCondition = GuestState['condition'] | 'crashed'
 
 export type GuestRow = {
   id: string
@@ -41,23 +41,23 @@ export type GuestRow = {
   needsBackup: boolean
   /** Packages that wait for an upgrade; undefined = not known. */
   updates: number | undefined
-  is: GuestCondition
+  is: ShownCondition
   /** The sign of its worst problem, or of its state, with the meaning. */
-  sign: readonly [State, string]
+  sign: readonly [StateSign, string]
   state: string
   cpu: string
   memory: string
   /** 0 to 1. This and the next three are rounded as the page shows them, and absent among many guests. */
   load: number | undefined
   usage: { used: string; rest: string; share: number | undefined } | undefined
-  hour: Curve | undefined
+  hour: LoadCurve | undefined
   labels: { lock: string | undefined; tags: { short: string; all: string } | undefined } | undefined
   source: GuestState
   /** `up 13 min`, `stopped 42 d`: the state in few words, for the page. */
   brief: string
   doing: ActiveAction | undefined
   /** The actions of the row; `whyNot` disables one. */
-  verbs: { verb: GuestVerb; whyNot: string | undefined }[]
+  verbs: { verb: RowVerb; whyNot: string | undefined }[]
   /** Why it is protected. */
   guarded: string | undefined
   /** In a table of many guests, which has only figures. */
@@ -72,7 +72,7 @@ export type GuestRow = {
 export const conditionOf = (
   { condition }: GuestState,
   problem: PresentProblem | undefined,
-): GuestCondition =>
+): ShownCondition =>
   condition === 'stopped' && problem?.kind.startsWith('guest.crash') ? 'crashed' : condition
 
 /** Returns the function that makes the row of a guest; `small`: figures alone. */
@@ -227,14 +227,14 @@ const briefOf = (g: GuestState, state: string, now: number) => {
 
 const verbsOf = (g: GuestState, { whyNot }: PanelData, small: boolean) => {
   if (g.template) return []
-  const verbs: GuestVerb[] =
+  const verbs: RowVerb[] =
     g.condition === 'stopped' ? ['start', 'backup'] : ['reboot', 'shutdown', 'backup', 'stop']
   // Among many only the first is shown.
   const kept = small ? verbs.slice(0, 1) : verbs
   return kept.map((verb) => ({ verb, whyNot: whyNot?.(g, verb) }))
 }
 
-export const signs: Record<GuestCondition, [State, string]> = {
+export const signs: Record<ShownCondition, [StateSign, string]> = {
   running: ['well', 'up'],
   stopped: ['off', 'off'],
   crashed: ['failed', 'crashed'],

@@ -16,7 +16,7 @@ import { sparkline } from '../components/sparkline.ts'
 import { createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
 import { actionButton, rowActions } from './guest-menu.ts'
-import { type GuestCondition, type GuestRow, signs, tagsOf } from './guest-row.ts'
+import { type GuestRow, type ShownCondition, signs, tagsOf } from './guest-row.ts'
 import type { Drawn } from './types.ts'
 
 /** Drawn once: most rows have one of these. */
@@ -42,7 +42,7 @@ const checksTag = ({ checks }: Cell): Html | '' =>
 const diskAndBackup = ({ disk, backup }: Cell): string =>
   `${disk === DASH ? '' : `, disk ${disk}`}${backup === DASH ? '' : `, backup ${backup}`}`
 
-const isOff = (is: GuestCondition) => is === 'stopped' || is === 'crashed'
+const isOff = (is: ShownCondition) => is === 'stopped' || is === 'crashed'
 
 const loadCell = ({ is, load }: Cell): Html | string => {
   if (isOff(is) || load === undefined) return DASH

@@ -12,7 +12,7 @@ import { frameOf } from '../components/panel-state.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import { filtered } from './guest-filters.ts'
-import { createRows, type GuestCondition, type GuestRow } from './guest-row.ts'
+import { createRows, type GuestRow, type ShownCondition } from './guest-row.ts'
 import { guestParts, guestRow, guestTable } from './guest-table.ts'
 import { chosen, guestTools, MANY } from './guests-search.ts'
 import type { GuestQuery, Model, Panel, PanelData } from './types.ts'
@@ -77,10 +77,10 @@ export const groupedByNode = (
 }
 
 /** `24 running, 3 stopped, 1 crashed` */
-export const countWords = (all: readonly GuestCondition[]): string => {
-  const tallies: Partial<Record<GuestCondition, number>> = {}
+export const countWords = (all: readonly ShownCondition[]): string => {
+  const tallies: Partial<Record<ShownCondition, number>> = {}
   for (const is of all) tallies[is] = (tallies[is] ?? 0) + 1
-  const tally = (is: GuestCondition, word: string = is) =>
+  const tally = (is: ShownCondition, word: string = is) =>
     tallies[is] ? [`${tallies[is]} ${word}`] : []
   const parts = [
     ...tally('running'),

@@ -11,7 +11,7 @@ import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { linkButton } from '../components/button.ts'
-import { glyph, type State } from '../components/icons.ts'
+import { glyph, type StateSign } from '../components/icons.ts'
 import { moment } from '../components/labels.ts'
 import { iso, isoOr, jsonOf, section, textOf } from '../components/panel-frame.ts'
 import { frameOf } from '../components/panel-state.ts'
@@ -29,7 +29,7 @@ type Fix = Pick<Incident, 'kind' | 'object' | 'name' | 'severity' | 'state'> & {
 export type IncidentRow = {
   id: string
   incident: number
-  sign: State
+  sign: StateSign
   signText: string
   title: string
   /** What happens about it, or what ended it. */
@@ -125,7 +125,7 @@ export const isClearing = ({ phase, endedAt }: Pick<Incident, 'phase' | 'endedAt
 export const CLEARING = 'No action needed. The incident resolves if the problem does not return.'
 
 /** The sign of an incident and its meaning. */
-export const signOf = ({ severity, endedAt, end, state, phase }: Incident): [State, string] => {
+export const signOf = ({ severity, endedAt, end, state, phase }: Incident): [StateSign, string] => {
   if (endedAt !== undefined && isClosed({ end })) return ['off', 'closed']
   if (endedAt !== undefined) return isMerged({ end }) ? ['off', 'merged'] : ['proven', 'resolved']
   if (isClearing({ phase, endedAt })) return ['working', 'recovered, monitoring']

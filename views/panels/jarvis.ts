@@ -7,7 +7,7 @@ import { count, dollars, percent } from '../../lib/base/format.ts'
 import { actionSentence } from '../../lib/base/sentences/actions.ts'
 import { jobSentence } from '../../lib/base/sentences/jobs.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
-import { levelWords, type Safety } from '../components/automation-badge.ts'
+import { levelWords, type SafetyBadge } from '../components/automation-badge.ts'
 import { moment } from '../components/labels.ts'
 import { jsonOf, section, textOf } from '../components/panel-frame.ts'
 import { frameOf } from '../components/panel-state.ts'
@@ -15,14 +15,14 @@ import { shown } from '../components/safe-text.ts'
 import type { TextColumn } from '../components/text-table.ts'
 import { findWork, STATE_WORDS } from '../jarvis/state.ts'
 import type { Html } from '../layout.ts'
-import type { Curve, Model, Panel, PanelData, Today } from './types.ts'
+import type { LoadCurve, Model, Panel, PanelData, Today } from './types.ts'
 
 export type JarvisRow = { id: string; what: string; is: string }
 export type JarvisModel = Model<JarvisRow> & {
   now: string
-  day: Curve
+  day: LoadCurve
   stopped: boolean
-  safety: Safety | undefined
+  safety: SafetyBadge | undefined
 }
 
 const model = (_: ClusterSnapshot, extra: PanelData): JarvisModel => {
@@ -55,7 +55,7 @@ const nameActivity = (extra: PanelData): string => {
   return is === 'watching' ? 'watching, no action running' : STATE_WORDS[is].toLowerCase()
 }
 
-const rowsOf = (extra: PanelData, day: Curve): JarvisRow[] => {
+const rowsOf = (extra: PanelData, day: LoadCurve): JarvisRow[] => {
   const { today, stopped, safety, costs } = extra
   const row = (id: string, what: string, is: string | undefined): JarvisRow[] =>
     is === undefined ? [] : [{ id: `jarvis-${id}`, what, is }]
@@ -77,7 +77,7 @@ const rowsOf = (extra: PanelData, day: Curve): JarvisRow[] => {
 }
 
 /** In the words of the settings: `4 (repairs)`. */
-const levelTitle = (safety: Safety): string =>
+const levelTitle = (safety: SafetyBadge): string =>
   levelWords(safety.title ? { ...safety, name: `(${safety.title.toLowerCase()})` } : safety)
 
 const lastAction = (extra: PanelData): string | undefined => {
@@ -94,7 +94,7 @@ const notedOf = ({ warnings }: Today): string =>
   warnings === 0 ? 'no warnings today' : `${count(warnings, 'warning')} today`
 
 /** Mean and peak of the day, as far as there are readings. */
-const loadOf = (day: Curve): string | undefined => {
+const loadOf = (day: LoadCurve): string | undefined => {
   const seen = day.filter((v): v is number => v !== null)
   if (seen.length === 0) return undefined
   const mean = seen.reduce((sum, v) => sum + v, 0) / seen.length

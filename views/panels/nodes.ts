@@ -21,7 +21,7 @@ import type { Thresholds } from '../../lib/incidents/thresholds.ts'
 import * as schemas from '../cluster/schemas.ts'
 import { linkButton } from '../components/button.ts'
 import type { PanelState } from '../components/freshness-edge.ts'
-import type { State } from '../components/icons.ts'
+import type { StateSign } from '../components/icons.ts'
 import {
   moment,
   reachWords,
@@ -45,7 +45,7 @@ import { domId, shown } from '../components/safe-text.ts'
 import type { TextColumn } from '../components/text-table.ts'
 import type { Html } from '../layout.ts'
 import { worstOf } from './problem-signs.ts'
-import type { Curve, Drawn, Model, Panel, PanelData } from './types.ts'
+import type { Drawn, LoadCurve, Model, Panel, PanelData } from './types.ts'
 
 export type NodeRow = Instrument & {
   id: string
@@ -61,7 +61,7 @@ type Instrument = {
   node: string
   role: string
   look: PanelState
-  sign: State
+  sign: StateSign
   signLabel: string
   says: Says | undefined
   uptime: string | undefined
@@ -69,7 +69,7 @@ type Instrument = {
   cpu: { value: number | undefined; peak: number | undefined } | undefined
   cpuLimit: number
   meters: NodeMeter[] | undefined
-  hour: Curve | undefined
+  hour: LoadCurve | undefined
   net: { down: Figure; up: Figure } | undefined
 }
 
@@ -213,7 +213,7 @@ const signOf = (
   look: PanelState,
   meters: NodeMeter[] = [],
   problem?: PresentProblem,
-): { sign: State; signLabel: string } => {
+): { sign: StateSign; signLabel: string } => {
   if (look === 'stale') return { sign: 'old', signLabel: 'an old reading' }
   if (n.reach === 'offline') return { sign: n.planned ? 'off' : 'failed', signLabel: 'offline' }
   if (look !== 'fresh') return { sign: 'unknown', signLabel: 'unknown' }
@@ -223,7 +223,7 @@ const signOf = (
     : { sign: 'well', signLabel: 'up' }
 }
 
-const peakOf = (hour: Curve | undefined) => {
+const peakOf = (hour: LoadCurve | undefined) => {
   const seen = hour?.filter((v): v is number => v !== null) ?? []
   return seen.length > 0 ? Math.max(...seen) : undefined
 }

@@ -7,7 +7,7 @@ import { DEFAULT_SITE } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.ts'
 import { button, reasoned } from '../components/button.ts'
-import { glyph, type State } from '../components/icons.ts'
+import { glyph, type StateSign } from '../components/icons.ts'
 import { moment } from '../components/labels.ts'
 import { further, iso, jsonOf, named, section, textOf } from '../components/panel-frame.ts'
 import { frameOf, type Moment } from '../components/panel-state.ts'
@@ -118,7 +118,7 @@ const whyNot = ({ is, waking, mac }: Waking, extra: PanelData): string | undefin
   return extra.stopped ? 'STOP is pressed.' : undefined
 }
 
-const signs: Record<PowerRow['is'], [State, string]> = {
+const signs: Record<PowerRow['is'], [StateSign, string]> = {
   on: ['well', 'on'],
   off: ['unknown', 'offline'],
   unknown: ['unknown', 'not known'],

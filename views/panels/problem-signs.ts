@@ -8,7 +8,7 @@ import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { WallSign } from '../components/wall-screen.ts'
 import type { PanelData } from './types.ts'
 
-export type Signs = ReadonlyMap<string, 'attention' | 'failed'>
+export type ProblemSigns = ReadonlyMap<string, 'attention' | 'failed'>
 
 /** The most urgent problem of each object that needs somebody, by its key `guest/303`. */
 export const worstOf = (
@@ -36,7 +36,7 @@ export const isFailing = ({ status, isOfEarlierGuest }: CheckState): boolean =>
 export const signsOf = (
   { guests }: Pick<ClusterSnapshot, 'guests'>,
   { problems, checks }: Pick<PanelData, 'problems' | 'checks'>,
-): Signs => {
+): ProblemSigns => {
   const signs = new Map<string, 'attention' | 'failed'>()
   for (const [key, problem] of worstOf(problems)) signs.set(key, signOfProblem(problem))
   const failing = new Set((checks?.() ?? []).filter(isFailing).map(({ check }) => check.guest))
@@ -47,5 +47,5 @@ export const signsOf = (
 }
 
 /** The sign of the object's problem, or `otherwise`. */
-export const signFor = (signs: Signs, key: string, otherwise: WallSign): WallSign =>
+export const signFor = (signs: ProblemSigns, key: string, otherwise: WallSign): WallSign =>
   signs.get(key) ?? otherwise

@@ -19,7 +19,7 @@ import { domId, shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
 import type { Drawn, Model, Panel, PanelData } from './types.ts'
 
-export type StorageRow = {
+export type StoragePanelRow = {
   id: string
   name: string
   href: string
@@ -39,7 +39,7 @@ export type StorageRow = {
   source: StorageState
 }
 
-const model = (snapshot: ClusterSnapshot, extra: PanelData): Model<StorageRow> => {
+const model = (snapshot: ClusterSnapshot, extra: PanelData): Model<StoragePanelRow> => {
   const rows = snapshot.storages
     .map((s) => rowOf(s, extra.thresholds(keyOf('storage', s.id))))
     .sort((a, b) => Number(b.isAmber || !isHere(b)) - Number(a.isAmber || !isHere(a)))
@@ -58,7 +58,7 @@ const model = (snapshot: ClusterSnapshot, extra: PanelData): Model<StorageRow> =
   }
 }
 
-const rowOf = (s: StorageState, thresholds: Thresholds): StorageRow => {
+const rowOf = (s: StorageState, thresholds: Thresholds): StoragePanelRow => {
   const here = s.condition === 'available'
   const { used, rest } = usedOf(s.use)
   return {
@@ -89,9 +89,9 @@ const isAmber = (s: StorageState, { storageWarn, fullInDays }: Thresholds): bool
   s.condition === 'available' &&
   ((part(s.use) ?? 0) >= storageWarn || (s.fullInDays !== undefined && s.fullInDays <= fullInDays))
 
-const isHere = ({ is }: Drawn<StorageRow>) => is === 'available'
+const isHere = ({ is }: Drawn<StoragePanelRow>) => is === 'available'
 
-const table = createTable<StorageRow>({
+const table = createTable<StoragePanelRow>({
   class: 'plain storage',
   isHeadHidden: true,
   is: (r) => r.is,
@@ -161,4 +161,4 @@ export const storage = {
       m.frame,
       m.rows.map((r) => storageJson(r.source)),
     ),
-} satisfies Panel<Model<StorageRow>>
+} satisfies Panel<Model<StoragePanelRow>>

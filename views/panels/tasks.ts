@@ -8,7 +8,7 @@ import { guestRef, siteField } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, TaskState } from '../../lib/cluster/state/types.ts'
 import * as schemas from '../cluster/schemas.ts'
-import { glyph, type State } from '../components/icons.ts'
+import { glyph, type StateSign } from '../components/icons.ts'
 import { moment } from '../components/labels.ts'
 import { further, iso, jsonOf, named, section, textOf } from '../components/panel-frame.ts'
 import { frameOf } from '../components/panel-state.ts'
@@ -18,7 +18,7 @@ import { taskTypeName } from '../components/task-types.ts'
 import type { Html } from '../layout.ts'
 import type { Drawn, Model, Panel, PanelData } from './types.ts'
 
-export type TaskRow = {
+export type TaskPanelRow = {
   id: string
   at: string
   iso: string
@@ -38,7 +38,7 @@ export type TaskRow = {
   who: string
 }
 
-const model = (snapshot: ClusterSnapshot, extra: PanelData): Model<TaskRow> => {
+const model = (snapshot: ClusterSnapshot, extra: PanelData): Model<TaskPanelRow> => {
   const names = new Map(snapshot.guests.map((g) => [guestRef(g), g.name]))
   const rows = snapshot.tasks.map((t) => rowOf(t, extra, names))
   const running = rows.filter((r) => r.is === 'running').length
@@ -57,7 +57,7 @@ const model = (snapshot: ClusterSnapshot, extra: PanelData): Model<TaskRow> => {
   }
 }
 
-const rowOf = (t: TaskState, m: PanelData, names: ReadonlyMap<string, string>): TaskRow => ({
+const rowOf = (t: TaskState, m: PanelData, names: ReadonlyMap<string, string>): TaskPanelRow => ({
   id: domId('task', t.upid),
   at: moment(t.start, m),
   iso: iso(t.start),
@@ -80,7 +80,7 @@ const subjectOf = ({ object, node }: TaskState, names: ReadonlyMap<string, strin
   return name === undefined ? shown(object) : `${shown(object)} ${shown(name, '')}`.trim()
 }
 
-const signs: Record<TaskState['outcome'], [State, string]> = {
+const signs: Record<TaskState['outcome'], [StateSign, string]> = {
   running: ['working', 'runs'],
   ok: ['proven', 'done'],
   warnings: ['attention', 'done with warnings'],
@@ -90,12 +90,12 @@ const signs: Record<TaskState['outcome'], [State, string]> = {
 
 const tones: { [is in TaskState['outcome']]?: string } = { failed: 'crit', warnings: 'warn' }
 
-const subjectCell = ({ subject, said, is }: Drawn<TaskRow>): Html =>
+const subjectCell = ({ subject, said, is }: Drawn<TaskPanelRow>): Html =>
   said
     ? html`${named(subject)} <span class="${tones[is] ?? 'note'}" title="${said}">${cut(said, 60)}</span>`
     : html`${named(subject)}`
 
-const table = createTable<TaskRow>({
+const table = createTable<TaskPanelRow>({
   class: 'plain tasks',
   isHeadHidden: true,
   is: (r) => r.is,
@@ -145,4 +145,4 @@ export const tasks = {
       m.frame,
       m.rows.map((r) => taskJson(r.source)),
     ),
-} satisfies Panel<Model<TaskRow>>
+} satisfies Panel<Model<TaskPanelRow>>

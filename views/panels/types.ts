@@ -14,10 +14,10 @@ import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import type { ThresholdsOf } from '../../lib/incidents/thresholds.ts'
 import type { Episode } from '../../lib/tools/episodes.ts'
-import type { Run } from '../../lib/workspaces/agents/types.ts'
+import type { ClaudeRun } from '../../lib/workspaces/agents/types.ts'
 import type { ShownCheck } from '../checks/state.ts'
-import type { Login } from '../claude/login-line.ts'
-import type { Safety } from '../components/automation-badge.ts'
+import type { ClaudeLoginView } from '../claude/login-line.ts'
+import type { SafetyBadge } from '../components/automation-badge.ts'
 import type { TierName } from '../components/badge.ts'
 import type { Frame, Moment } from '../components/panel-state.ts'
 import type { EnvironmentRow } from '../environments/state.ts'
@@ -36,19 +36,19 @@ export type EventLine = {
 }
 
 /** Verbs that a row offers. */
-export type GuestVerb = 'start' | 'shutdown' | 'reboot' | 'stop' | 'backup'
+export type RowVerb = 'start' | 'shutdown' | 'reboot' | 'stop' | 'backup'
 
 /** Readings 0-1, evenly spaced, the newest last; null = none. */
-export type Curve = readonly (number | null)[]
+export type LoadCurve = readonly (number | null)[]
 
 /** Load over time, at most a minute old. */
-export type Past = {
+export type PanelPast = {
   /** Load of the last hour by node: a point a minute. */
-  nodes: ReadonlyMap<string, Curve>
+  nodes: ReadonlyMap<string, LoadCurve>
   /** The same by ref of the guest, 48 points; empty in a large cluster. */
-  guests: ReadonlyMap<string, Curve>
+  guests: ReadonlyMap<string, LoadCurve>
   /** Load of the cluster since midnight, one point a quarter of an hour. */
-  day: Curve
+  day: LoadCurve
 }
 
 /** An action that is running. */
@@ -103,13 +103,13 @@ export type PanelData = Moment & {
   repairedToday?: (() => readonly Incident[]) | undefined
   clearing?: readonly Incident[] | undefined
   hasSshKey?: boolean | undefined
-  past?: Past | undefined
+  past?: PanelPast | undefined
   /** Counts the open jobs. */
   countJobs?: (() => number) | undefined
   underWay?: readonly ActiveAction[] | undefined
   stopped?: { by: string; at: number } | undefined
   /** What machines may do now. */
-  safety?: Safety | undefined
+  safety?: SafetyBadge | undefined
   /** Why an object is protected, by its key `guest/103`; undefined = it is not, or it is not known. */
   whyProtected?: ((key: string) => string | undefined) | undefined
   /** Whether a guest has the tag of environments. */
@@ -129,7 +129,7 @@ export type PanelData = Moment & {
   wakes?: ReadonlyMap<string, Wake> | undefined
   failure?: string | undefined
   /** Why an action is not possible now, as a sentence; undefined = it is possible. */
-  whyNot?: ((guest: GuestState, verb: GuestVerb) => string | undefined) | undefined
+  whyNot?: ((guest: GuestState, verb: RowVerb) => string | undefined) | undefined
   asked?: GuestQuery | undefined
   /** What waits for a person, oldest first. */
   waiting?: readonly PendingApproval[] | undefined
@@ -145,7 +145,7 @@ export type PanelData = Moment & {
   downChecks?: readonly CheckState[] | undefined
   checks?: (() => readonly ShownCheck[]) | undefined
   /** Logins and the newest runs of Claude Code, as viewers may see them. */
-  claude?: (() => { logins: readonly Login[]; runs: readonly Run[] }) | undefined
+  claude?: (() => { logins: readonly ClaudeLoginView[]; runs: readonly ClaudeRun[] }) | undefined
   /** The open approval that the repair of an incident waits for. */
   approvalOf?: ((incident: number) => number | undefined) | undefined
   /** A model is looking for the cause of this incident. */

@@ -5,7 +5,7 @@ import { keyOf } from '../../lib/base/keys.ts'
 import { titleOf } from '../../lib/base/sentences/incidents.ts'
 import { fillBesideName, nameSubject } from '../../lib/base/sentences/problem.ts'
 import { guestRef } from '../../lib/base/sites.ts'
-import type { WallPanel as WallPanelName } from '../../lib/base/urls.ts'
+import type { WallPanelName } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import { part } from '../components/labels.ts'
 import type { Frame } from '../components/panel-state.ts'
@@ -15,21 +15,21 @@ import type { WallRow, WallSign } from '../components/wall-screen.ts'
 import { type BackupRow, backups } from './backups.ts'
 import { type CheckRow, checks } from './checks.ts'
 import { type CostRow, costs } from './costs.ts'
-import { type EventRow, events } from './events.ts'
+import { type EventPanelRow, events } from './events.ts'
 import type { GuestRow } from './guest-row.ts'
 import { guests } from './guests.ts'
 import { type IncidentRow, incidents } from './incidents.ts'
 import { type JarvisRow, jarvis } from './jarvis.ts'
 import { type NodeRow, nodes } from './nodes.ts'
 import { type PowerRow, power, powerWords } from './power.ts'
-import { type Signs, signFor, signsOf } from './problem-signs.ts'
+import { type ProblemSigns, signFor, signsOf } from './problem-signs.ts'
 import { quorum, type VoteRow } from './quorum.ts'
-import { type StorageRow, storage } from './storage.ts'
-import { type TaskRow, tasks } from './tasks.ts'
+import { type StoragePanelRow, storage } from './storage.ts'
+import { type TaskPanelRow, tasks } from './tasks.ts'
 import { type TemperatureRow, temperatures } from './temperatures.ts'
 import type { Model, Panel, PanelData, PanelRow } from './types.ts'
 
-const nodeRow = ({ name, is, state, source: n }: NodeRow, signs: Signs): WallRow => ({
+const nodeRow = ({ name, is, state, source: n }: NodeRow, signs: ProblemSigns): WallRow => ({
   sign: is !== 'online' || !n.permitted ? 'unknown' : signFor(signs, keyOf('node', n.name), 'well'),
   name,
   words: is === 'online' && n.permitted ? `up ${duration(n.uptime)}` : state,
@@ -44,7 +44,10 @@ const guestSigns: Record<GuestRow['is'], WallSign> = {
   paused: 'attention',
   other: 'attention',
 }
-const guestRow = ({ name, is, node, state, source: g }: GuestRow, signs: Signs): WallRow => ({
+const guestRow = (
+  { name, is, node, state, source: g }: GuestRow,
+  signs: ProblemSigns,
+): WallRow => ({
   sign: is === 'unknown' ? 'unknown' : signFor(signs, keyOf('guest', guestRef(g)), guestSigns[is]),
   name,
   words: is === 'running' && !g.lock ? node : `${node}, ${state}`,
@@ -52,8 +55,8 @@ const guestRow = ({ name, is, node, state, source: g }: GuestRow, signs: Signs):
 })
 
 const storageRow = (
-  { name, is, state, where, forecast, source: s }: StorageRow,
-  signs: Signs,
+  { name, is, state, where, forecast, source: s }: StoragePanelRow,
+  signs: ProblemSigns,
 ): WallRow => ({
   sign: signFor(signs, keyOf('storage', s.id), is === 'available' ? 'well' : 'unknown'),
   name,
@@ -68,14 +71,14 @@ const voteRow = ({ name, is, state, votes }: VoteRow): WallRow => ({
   figures: [votes],
 })
 
-const taskSigns: Record<TaskRow['is'], WallSign> = {
+const taskSigns: Record<TaskPanelRow['is'], WallSign> = {
   running: 'well',
   ok: 'well',
   warnings: 'attention',
   stopped: 'off',
   failed: 'failed',
 }
-const taskRow = ({ type, node, is, outcome, at, source: t }: TaskRow): WallRow => ({
+const taskRow = ({ type, node, is, outcome, at, source: t }: TaskPanelRow): WallRow => ({
   sign: taskSigns[is],
   name: t.object ? `${taskTypeWords(type)} ${shown(t.object)}` : taskTypeWords(type),
   words: is === 'ok' || is === 'running' ? `${is} on ${node}` : outcome,
@@ -109,13 +112,13 @@ const powerRow = ({ name, is, guests: carried, since, uptime }: PowerRow): WallR
   figures: [uptime],
 })
 
-const eventSigns: Record<EventRow['severity'], WallSign> = {
+const eventSigns: Record<EventPanelRow['severity'], WallSign> = {
   info: 'off',
   good: 'well',
   warn: 'attention',
   crit: 'failed',
 }
-const eventRow = ({ at, severity, words }: EventRow): WallRow => ({
+const eventRow = ({ at, severity, words }: EventPanelRow): WallRow => ({
   sign: eventSigns[severity],
   name: at,
   words,
@@ -166,7 +169,7 @@ const checkRow = ({ is, name, status, uptime, response }: CheckRow): WallRow => 
 })
 
 /** Log-ins and tokens are private: a wall hangs where visitors read it. */
-const isForHalls = ({ kind }: EventRow) => !/^(session|token)\./.test(kind)
+const isForHalls = ({ kind }: EventPanelRow) => !/^(session|token)\./.test(kind)
 
 export type WallPanel = { frame: Frame; rows: WallRow[] }
 type Draw = (snapshot: ClusterSnapshot, extra: PanelData) => WallPanel
@@ -174,7 +177,7 @@ type Draw = (snapshot: ClusterSnapshot, extra: PanelData) => WallPanel
 const bind =
   <R extends PanelRow, M extends Model<R>>(
     panel: Panel<M>,
-    row: (row: R, signs: Signs) => WallRow,
+    row: (row: R, signs: ProblemSigns) => WallRow,
     isShown: (row: R) => boolean = () => true,
   ): Draw =>
   (snapshot, extra) => {

@@ -1,8 +1,8 @@
 /** Environments and Claude Code on the dashboard; empty while there are none. */
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
-import type { Run } from '../../lib/workspaces/agents/types.ts'
-import { type Login, loginLine } from '../claude/login-line.ts'
+import type { ClaudeRun } from '../../lib/workspaces/agents/types.ts'
+import { type ClaudeLoginView, loginLine } from '../claude/login-line.ts'
 import { signOf, stored, titleOf } from '../claude/state.ts'
 import { glyph } from '../components/icons.ts'
 import { panel } from '../components/panel.ts'
@@ -65,7 +65,7 @@ const environmentLine = (row: EnvironmentRow): Html => {
 }
 
 /** Environments with the same login share a line; those that need a login come first. */
-const loginsOf = (logins: readonly Login[], now: number): Html[] => {
+const loginsOf = (logins: readonly ClaudeLoginView[], now: number): Html[] => {
   const lines = logins.map((login) => ({ name: login.name, ...loginLine(login, now) }))
   return lines
     .filter((line, i) => lines.findIndex(({ text }) => text === line.text) === i)
@@ -78,5 +78,5 @@ const loginsOf = (logins: readonly Login[], now: number): Html[] => {
     })
 }
 
-const runLine = (run: Run): Html =>
+const runLine = (run: ClaudeRun): Html =>
   html`${glyph(signOf(run)[0])}<a href="${paths.claudeRun(run.id)}">${titleOf(run)}</a><span class="note">${signOf(run)[1]}</span>`

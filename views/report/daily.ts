@@ -48,7 +48,7 @@ export type NodeLine = {
   hottest: string
 }
 
-export type Report = {
+export type DailyReport = {
   /** `HomeCluster: nothing is down, 2 open problems` */
   subject: string
   /** The most important sentence. */
@@ -72,10 +72,10 @@ const MOST_CHANGES = 5
 const MOST_NAMED = 12
 
 /** `3 of 4 nodes up`, `nodes up: unknown` */
-export const figureText = ([figure, words]: Report['figures'][number]): string =>
+export const figureText = ([figure, words]: DailyReport['figures'][number]): string =>
   figure === 'unknown' ? `${words}: unknown` : `${figure} ${words}`
 
-export const reportOf = (input: ReportInput): Report => {
+export const reportOf = (input: ReportInput): DailyReport => {
   const { snapshot, problems, ended, downChecks = [] } = input
   const down = problems.filter((p) => p.severity === 'crit')
   const others = problems.filter((p) => p.severity !== 'crit')
@@ -170,7 +170,10 @@ export const linesOf = <T extends Told, R>(
 const isKnown = ({ parts, nodes, now }: ClusterSnapshot): boolean =>
   isFresh(parts.resources, now) && nodes.some(({ reach }) => reach !== 'unknown')
 
-const figuresOf = (snapshot: ClusterSnapshot, ended: readonly Incident[]): Report['figures'] => {
+const figuresOf = (
+  snapshot: ClusterSnapshot,
+  ended: readonly Incident[],
+): DailyReport['figures'] => {
   const { nodes, guests, backups, parts } = snapshot
   const real = guests.filter((g) => !g.template)
   const up = real.filter((g) => g.condition === 'running').length
@@ -219,7 +222,7 @@ const nodeColumns: TextColumn<NodeLine>[] = [
 ]
 
 /** For a terminal, a phone, and mail programs without HTML. */
-export const reportText = (r: Report): string =>
+export const reportText = (r: DailyReport): string =>
   [
     r.first,
     r.figures.map(figureText).join(', '),

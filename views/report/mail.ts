@@ -15,9 +15,9 @@ import {
   RULE,
 } from '../alerts/mail.ts'
 import type { Html } from '../layout.ts'
-import type { NodeLine, Report } from './daily.ts'
+import type { DailyReport, NodeLine } from './daily.ts'
 
-export const reportMail = (r: Report, place: MailPlace, sentAt: string): string =>
+export const reportMail = (r: DailyReport, place: MailPlace, sentAt: string): string =>
   mailFrame(
     {
       tone: r.isDown ? 'crit' : 'info',
@@ -34,12 +34,15 @@ ${place.base ? mailButton('Open dashboard', place.base) : ''}`,
   )
 
 /** The numbers of the cluster side by side. */
-export const figures = ({ figures: all }: Pick<Report, 'figures'>): Html =>
+export const figures = ({ figures: all }: Pick<DailyReport, 'figures'>): Html =>
   mailTable([
     html`${all.map(([figure, words], i) => mailCell(html`<b style="font-size:22px">${figure}</b><br><span class="quiet" style="font-size:13px;color:#55636f">${words}</span>`, { style: `width:25%;border-bottom:${RULE};${i > 0 ? `border-left:${RULE};padding-left:12px` : ''}` }))}`,
   ])
 
-const lookAt = ({ text, next, incident }: Report['lookAt'][number], { base }: MailPlace): Html =>
+const lookAt = (
+  { text, next, incident }: DailyReport['lookAt'][number],
+  { base }: MailPlace,
+): Html =>
   html`${mailCell('■', { tone: 'warn', style: 'width:14px' })}${mailCell(html`<b>${text}</b>${next ? html`<br><span class="quiet" style="color:#55636f">${next}</span>` : ''}`)}${mailCell(
     base && incident ? mailLink('View details', `${base}${paths.incident(incident)}`) : '',
     { align: 'right', style: 'white-space:nowrap' },

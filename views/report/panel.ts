@@ -4,7 +4,7 @@ import { paths } from '../../lib/base/urls.ts'
 import { fold, panel } from '../components/panel.ts'
 import { createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
-import { figureText, type NodeLine, type Report } from './daily.ts'
+import { type DailyReport, figureText, type NodeLine } from './daily.ts'
 
 const table = createTable<NodeLine>({
   class: 'plain',
@@ -18,7 +18,7 @@ const table = createTable<NodeLine>({
 })
 
 export const reportPanel = (
-  r: Report,
+  r: DailyReport,
   { now, sentAt, isOpen }: { now: number; sentAt: string; isOpen: boolean },
 ): Html => {
   const lookAt = r.lookAt.map(({ text, next }) => html`<strong>${text}</strong> ${next}`)

@@ -1,7 +1,7 @@
 /** Changes of projects, for the daily report and for the message after a scan. */
 
 import { nameOf } from '../../lib/base/sanitize.ts'
-import type { Message } from '../../lib/incidents/alerts/types.ts'
+import type { AlertMessage } from '../../lib/incidents/alerts/types.ts'
 import type { ChangeKind, ProjectChange } from '../../lib/workspaces/projects/types.ts'
 
 const WORDS: Record<ChangeKind, string> = {
@@ -25,7 +25,7 @@ export const projectLines = (changes: readonly ProjectChange[]): string[] => {
 }
 
 /** Undefined if the changes are only everyday work, which the daily report has. */
-export const projectsMessage = (changes: readonly ProjectChange[]): Message | undefined => {
+export const projectsMessage = (changes: readonly ProjectChange[]): AlertMessage | undefined => {
   if (!changes.some(({ kind }) => ['new', 'gone', 'no-backup'].includes(kind))) return undefined
   const groups = groupsOf(changes)
   const lines = groups.flatMap(({ title, projects }) => {

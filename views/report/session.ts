@@ -1,6 +1,6 @@
 /** The summary of a conversation that changed something: as a mail with text and HTML, by rules alone. */
 import { html } from 'hono/html'
-import type { Session } from '../../lib/assistant/chat/sessions.ts'
+import type { ChatSession } from '../../lib/assistant/chat/sessions.ts'
 import { count, dateTime, duration, timeOfDay } from '../../lib/base/format.ts'
 import { cut } from '../../lib/base/output/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -19,17 +19,17 @@ import {
 } from '../alerts/mail.ts'
 import { shown } from '../components/safe-text.ts'
 import { actionWords } from '../panels/event-sentences.ts'
-import { endedLine, figureText, linesOf, type Report, sentenceOf } from './daily.ts'
+import { type DailyReport, endedLine, figureText, linesOf, sentenceOf } from './daily.ts'
 import { figures } from './mail.ts'
 
 export type SessionInput = {
-  session: Session
+  session: ChatSession
   actions: readonly Action[]
   /** What was wrong at some time during the session. */
   incidents: readonly Incident[]
   waiting: readonly Pick<Approval, 'id' | 'tool' | 'label'>[]
   /** The cluster now. */
-  report: Report
+  report: DailyReport
   place: MailPlace
   timeZone: string
 }
@@ -102,7 +102,7 @@ const partsOf = (input: SessionInput): Parts => {
   }
 }
 
-const textOf = (parts: Parts, report: Report): string => {
+const textOf = (parts: Parts, report: DailyReport): string => {
   const block = (title: string, lines: readonly string[], empty: string) => [
     '',
     title.toUpperCase(),

@@ -16,7 +16,7 @@ export type StepTry = {
   verdict?: Pick<Decision, 'verdict' | 'tier' | 'reason'> | undefined
 }
 
-export type DryRun = { own: OwnRunbook; tries: readonly StepTry[] }
+export type RunbookDryRun = { own: OwnRunbook; tries: readonly StepTry[] }
 
 const says = { run: 'would run', ask: 'would ask first', refuse: 'would be refused' }
 
@@ -41,7 +41,7 @@ export const mistakeList = ({ mistakes: all }: OwnRunbook): Html =>
 `,
   )}</ul>`
 
-export const ownRunbookText = ({ own, tries }: DryRun): string =>
+export const ownRunbookText = ({ own, tries }: RunbookDryRun): string =>
   [
     own.runbook ? `${own.runbook.title} (${own.runbook.when})` : `${own.name} has errors:`,
     ...own.mistakes.map((m) => `  ${m.line ? `line ${m.line}: ` : ''}${m.path}: ${m.text}`),
@@ -49,7 +49,7 @@ export const ownRunbookText = ({ own, tries }: DryRun): string =>
     '',
   ].join('\n')
 
-export const ownRunbookJson = ({ own, tries }: DryRun) => ({
+export const ownRunbookJson = ({ own, tries }: RunbookDryRun) => ({
   name: own.name,
   title: own.runbook?.title ?? null,
   mistakes: own.mistakes.map(({ line, path, text }) => ({ line: line ?? null, path, text })),

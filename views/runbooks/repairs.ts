@@ -8,7 +8,7 @@ import { block, faultOf } from '../account/block.ts'
 import { glyph } from '../components/icons.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
-import { type DryRun, mistakeList, stepList } from './own-runbook.ts'
+import { mistakeList, type RunbookDryRun, stepList } from './own-runbook.ts'
 
 /** Why a repair cannot be set to run by itself. */
 export const barWords = {
@@ -23,7 +23,7 @@ export const barWords = {
   override: 'An override on this page makes it ask.',
   file: 'The section repairs of jarvis.yaml keeps it from starting by itself.',
 }
-export type Bar = keyof typeof barWords
+export type RepairObstacle = keyof typeof barWords
 
 export type RepairRow = {
   name: string
@@ -36,7 +36,7 @@ export type RepairRow = {
   /** What happens at present, by day. */
   does: RepairChoice
   asksAtNight: boolean
-  bar: Bar | undefined
+  bar: RepairObstacle | undefined
 }
 
 export type Repairs = {
@@ -46,7 +46,7 @@ export type Repairs = {
   faultyRunbooks: readonly OwnRunbook[]
   /** The name of the repair whose group is open. */
   openRepair?: string | undefined
-  dryRun?: DryRun | undefined
+  dryRun?: RunbookDryRun | undefined
   fault?: { form: string; text: string } | undefined
 }
 

@@ -3,7 +3,7 @@
 import type { Runbook } from '../../lib/assistant/runbooks/types.ts'
 import { count } from '../../lib/base/format.ts'
 import type { RepairChoice } from '../../lib/base/requester.ts'
-import type { Level, LevelRules } from '../../lib/safety/levels.ts'
+import type { AutomationLevel, LevelRules } from '../../lib/safety/levels.ts'
 import type { Tier } from '../../lib/safety/tiers.ts'
 import { createTable } from '../components/table.ts'
 import { type LevelWeek, weekText } from '../safety/levels.ts'
@@ -18,8 +18,8 @@ export type RunbookRow = Pick<Runbook, 'name' | 'title' | 'when' | 'tools'> & {
 }
 
 export type RunbooksPage = {
-  level: Level
-  levels: Readonly<Record<Level, LevelRules>>
+  level: AutomationLevel
+  levels: Readonly<Record<AutomationLevel, LevelRules>>
   runbooks: readonly RunbookRow[]
   lastWeek: LevelWeek[]
 }

@@ -9,9 +9,9 @@ import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import type { EventLine } from '../panels/types.ts'
 
-export type Evidence = { name: string; past: Past; events: readonly EventLine[] }
+export type ApprovalEvidence = { name: string; past: Past; events: readonly EventLine[] }
 
-export const evidencePanels = ({ name, past, events }: Evidence, m: Moment): Html =>
+export const evidencePanels = ({ name, past, events }: ApprovalEvidence, m: Moment): Html =>
   html`${curvesOf(name).map((curve) => curvePanel(past, curve, [], m))}${events.length > 0 ? eventsPanel(events, m) : ''}`
 
 const curvesOf = (name: string): Curve[] => [

@@ -17,19 +17,19 @@ import {
   overCard,
 } from '../components/approval-card.ts'
 import { linkButton } from '../components/button.ts'
-import { glyph, type State } from '../components/icons.ts'
+import { glyph, type StateSign } from '../components/icons.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import { updating } from '../live/updating.ts'
 import { waitingJson } from '../panels/approvals.ts'
 import type { PendingApproval } from '../panels/types.ts'
-import { type Evidence, evidencePanels } from './approval-evidence.ts'
+import { type ApprovalEvidence, evidencePanels } from './approval-evidence.ts'
 import { listingFigure, shownListing } from './listings.ts'
 import { questionCard } from './question.ts'
 
 /** The outcome of a request. */
-export type Outcome = {
+export type ApprovalOutcome = {
   /** `running` = the action is running. */
   is: 'running' | 'done' | 'warnings' | 'failed' | 'refused' | 'gone'
   /** It replaces the usual heading of the page. */
@@ -56,9 +56,9 @@ export type ApprovalPage = {
   may: boolean
   incident?: number | undefined
   /** Set when the request is decided. */
-  outcome?: Outcome | undefined
+  outcome?: ApprovalOutcome | undefined
   ended?: { by: string | undefined; at: number | undefined } | undefined
-  evidence?: Evidence | undefined
+  evidence?: ApprovalEvidence | undefined
   arming?: Arming | undefined
   fault?: Closed['fault']
   /** Set if the reader has asked for this and may approve it: the page of his or her click. */
@@ -89,7 +89,7 @@ ${evidence ? sideBySide([card, evidencePanels(evidence, m)]) : card}${m.outcome?
   }
 }
 
-const titles: Record<Outcome['is'], string> = {
+const titles: Record<ApprovalOutcome['is'], string> = {
   running: 'Running',
   done: 'Done',
   warnings: 'Done with warnings',
@@ -109,7 +109,7 @@ const cardOf = (m: ApprovalPage): Html => {
   return m.back ? questionCard(m.facts, { back: m.back, fault: m.fault }) : closedCard(m.facts, m)
 }
 
-const signs: Record<Outcome['is'], State> = {
+const signs: Record<ApprovalOutcome['is'], StateSign> = {
   running: 'working',
   done: 'proven',
   warnings: 'attention',
@@ -118,7 +118,7 @@ const signs: Record<Outcome['is'], State> = {
   gone: 'off',
 }
 
-const outcomeOf = (m: ApprovalPage, o: Outcome): Html =>
+const outcomeOf = (m: ApprovalPage, o: ApprovalOutcome): Html =>
   html`<div class="outcome" role="status">${glyph(signs[o.is])}<p><strong>${o.text}</strong>${
     m.ended?.by ? html` <span class="note">${decidedBy(m)}</span>` : ''
   }${o.next ? html` ${o.next}` : ''}${o.link ? html` <a href="${o.link.href}">${o.link.text}</a>` : ''}</p></div>${o.output ? listingFigure(shownListing({ title: 'Output', lines: o.output.split('\n') })) : ''}`

@@ -6,7 +6,7 @@ import type { Approval } from '../../lib/safety/approvals.ts'
 import { formLinks } from '../cluster/filters.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { actionWords } from '../components/action-labels.ts'
-import type { State } from '../components/icons.ts'
+import type { StateSign } from '../components/icons.ts'
 import { isoOr } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
@@ -55,14 +55,14 @@ const endedTable = createTable<EndedApproval>({
   ],
 })
 
-const dones: Record<string, State> = {
+const dones: Record<string, StateSign> = {
   running: 'working',
   done: 'proven',
   warnings: 'attention',
 }
 
 /** How it ended, in a sentence, and its sign. */
-export const endOf = (a: EndedApproval): { sign: State; text: string } => {
+export const endOf = (a: EndedApproval): { sign: StateSign; text: string } => {
   const by = shown(a.endedBy, 'somebody')
   if (a.action) {
     const { state, text } = a.action

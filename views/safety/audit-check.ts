@@ -1,7 +1,7 @@
 /** The result of the last check of the audit log's hash chain, in words. */
 
 import { count, dateTime, duration } from '../../lib/base/format.ts'
-import type { Check } from '../../lib/safety/audit/audit-log.ts'
+import type { AuditVerification } from '../../lib/safety/audit/audit-log.ts'
 import type { Anchor, ChainResult } from '../../lib/safety/audit/chain.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { shown } from '../components/safe-text.ts'
@@ -15,7 +15,7 @@ export type ChainWords = {
   row?: number | undefined
 }
 
-export const chainWords = (check: Check | undefined, m: Moment): ChainWords => {
+export const chainWords = (check: AuditVerification | undefined, m: Moment): ChainWords => {
   if (!check)
     return {
       state: 'unknown',

@@ -5,7 +5,7 @@ import { dateTime, duration } from '../../lib/base/format.ts'
 import { refIn, siteOfKey } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { AuditAction, AuditRow } from '../../lib/safety/audit/audit-log.ts'
-import { type Pair, pairs } from '../cluster/page-header.ts'
+import { type HeaderFact, pairs } from '../cluster/page-header.ts'
 import { glyph } from '../components/icons.ts'
 import { safeJson, shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
@@ -37,7 +37,7 @@ export const detailsOf = (action: AuditAction, m: { timeZone: string }): Html =>
     ['Before', first('before') && shown(first('before'))],
     ['After', first('after') && shown(first('after'))],
   ]
-  const known = facts.filter((fact): fact is Pair => Boolean(fact[1]))
+  const known = facts.filter((fact): fact is HeaderFact => Boolean(fact[1]))
   return html`<div class="act">${pairs(known)}${argumentsOf(head)}
 <ol class="rows">${rows.map((row) => hashOf(row, m))}</ol></div>`
 }

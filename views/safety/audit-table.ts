@@ -7,7 +7,7 @@ import { paths } from '../../lib/base/urls.ts'
 import type { AuditAction, AuditRow } from '../../lib/safety/audit/audit-log.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { type TierName, tierBadge } from '../components/badge.ts'
-import { glyph, type State } from '../components/icons.ts'
+import { glyph, type StateSign } from '../components/icons.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
@@ -72,7 +72,7 @@ const tiers = new Set<string>(['GREEN', 'YELLOW', 'RED', 'BLACK'])
 const tierOf = (tier: string | undefined): Html | string =>
   tier === undefined ? '' : tiers.has(tier) ? tierBadge(withoutPlan(tier as TierName)) : shown(tier)
 
-const outcomes: Record<string, State> = {
+const outcomes: Record<string, StateSign> = {
   done: 'proven',
   ok: 'proven',
   warnings: 'attention',

@@ -2,14 +2,18 @@
 
 import { html } from 'hono/html'
 import { paths, type Query } from '../../lib/base/urls.ts'
-import type { AuditAction, AuditActions, Check } from '../../lib/safety/audit/audit-log.ts'
+import type {
+  AuditAction,
+  AuditActions,
+  AuditVerification,
+} from '../../lib/safety/audit/audit-log.ts'
 import type { Anchor } from '../../lib/safety/audit/chain.ts'
 import { filterForm, formLinks } from '../cluster/filters.ts'
 import { listLayout } from '../cluster/list-layout.ts'
 import { PAGE_LIMIT_MS } from '../cluster/loaded.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { button } from '../components/button.ts'
-import { glyph, type State } from '../components/icons.ts'
+import { glyph, type StateSign } from '../components/icons.ts'
 import { panel, says } from '../components/panel.ts'
 import { domId, shown } from '../components/safe-text.ts'
 import type { Table } from '../components/table.ts'
@@ -27,14 +31,14 @@ export type AuditPage = AuditActions & {
   /** The filters of the request. */
   query: Record<string, string>
   /** The last check of the chain. */
-  check: Check | undefined
+  check: AuditVerification | undefined
   forgotten: Anchor | undefined
 }
 
 /** What each filter can be set to. */
-export type Choices = Record<string, string[]>
+export type FilterChoices = Record<string, string[]>
 
-export const auditPage = (m: AuditPage, choices: Choices): PageBody => {
+export const auditPage = (m: AuditPage, choices: FilterChoices): PageBody => {
   const query: Query = { ...m.query }
   const { before: _, ...filters } = m.query
   const isFiltered = Object.keys(filters).length > 0
@@ -54,7 +58,7 @@ ${formLinks([
   }
 }
 
-const filtersOf = (m: AuditPage, choices: Choices) =>
+const filtersOf = (m: AuditPage, choices: FilterChoices) =>
   filterForm(
     paths.audit(),
     [
@@ -100,7 +104,7 @@ const withChosen = (choices: string[], chosen: string | undefined) =>
     (choice) => shown(choice) === choice,
   )
 
-const signs: Record<'whole' | 'broken' | 'unknown', { state: State; label: string }> = {
+const signs: Record<'whole' | 'broken' | 'unknown', { state: StateSign; label: string }> = {
   whole: { state: 'proven', label: 'intact' },
   broken: { state: 'failed', label: 'broken' },
   unknown: { state: 'unknown', label: 'not known' },

@@ -5,8 +5,8 @@ import { count } from '../../lib/base/format.ts'
 import type { SiteId } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { GuestException } from '../../lib/safety/exceptions.ts'
-import type { Level, LevelRules } from '../../lib/safety/levels.ts'
-import type { Limits } from '../../lib/safety/limits.ts'
+import type { AutomationLevel, LevelRules } from '../../lib/safety/levels.ts'
+import type { SafetyLimits } from '../../lib/safety/limits.ts'
 import { block, faultOf, moment } from '../account/block.ts'
 import { type SettingsPart, settingsPart } from '../account/parts.ts'
 import { button, linkButton } from '../components/button.ts'
@@ -47,19 +47,19 @@ export type MachinesPage = Omit<Repairs, 'fault'> & {
   /** The viewer may change it: people may, tokens may not. */
   may: boolean
   /** The configured level; while the breaker is tripped, level 1 applies. */
-  level: Level
-  levels: Readonly<Record<Level, LevelRules>>
+  level: AutomationLevel
+  levels: Readonly<Record<AutomationLevel, LevelRules>>
   breaker?: { at: number; reason: string } | undefined
   readOnly: boolean
   fixesWhenAway: boolean
   hasSsh: boolean
   keepsCopies: boolean
   night?: readonly [from: number, until: number] | undefined
-  limits: Limits
+  limits: SafetyLimits
   /** The highest count of the last hour for each limit. */
-  usage: Limits
+  usage: SafetyLimits
   /** Default values. */
-  usual: Limits
+  usual: SafetyLimits
   overrides: OverrideRow[]
   exceptions: (GuestException & { id: string })[]
   /** Guests that an exception can name. */
@@ -70,14 +70,14 @@ export type MachinesPage = Omit<Repairs, 'fault'> & {
   /** Tools that a rule can name. */
   tools: readonly string[]
   /** A higher level that was chosen and has to be confirmed. */
-  wanted?: Level | undefined
+  wanted?: AutomationLevel | undefined
   done?: string | undefined
   /** The form that was refused, with the errors by field. */
   fault?: { form: MachinesForm; text: string; details: Record<string, string> } | undefined
   typed?: Record<string, string> | undefined
 }
 
-export const limitWords: Record<keyof Limits, string> = {
+export const limitWords: Record<keyof SafetyLimits, string> = {
   yellowPerNode: 'Low-risk changes, per node',
   redPerNode: 'Changes that need approval, per node',
   perTarget: 'Changes per target',
@@ -85,7 +85,7 @@ export const limitWords: Record<keyof Limits, string> = {
   perTool: 'Calls per tool and caller',
   sameActions: 'The same action on the same target',
 }
-export const limitNames = Object.keys(limitWords) as (keyof Limits)[]
+export const limitNames = Object.keys(limitWords) as (keyof SafetyLimits)[]
 
 export const machinesPage = (m: MachinesPage): SettingsPart =>
   settingsPart(
@@ -104,7 +104,10 @@ const refinementsOf = (m: MachinesPage): Html =>
 </div>`
 
 /** What a higher level allows in addition to the current one. */
-export const allowsWords = ({ levels, level, limits, night }: MachinesPage, to: Level): string => {
+export const allowsWords = (
+  { levels, level, limits, night }: MachinesPage,
+  to: AutomationLevel,
+): string => {
   const [before, after] = [levels[level], levels[to]]
   const gains = [
     after.YELLOW === 'run' && before.YELLOW !== 'run'
@@ -124,7 +127,7 @@ export const allowsWords = ({ levels, level, limits, night }: MachinesPage, to: 
 
 const agreement = (
   m: MachinesPage,
-  to: Level,
+  to: AutomationLevel,
 ) => html`<section class="panel wanted" aria-labelledby="wanted-title"><header><h2 id="wanted-title">Level ${to}, ${m.levels[to].title}?</h2>
 </header><div class="body">
 <p>${glyph('attention')} ${allowsWords(m, to)}</p>

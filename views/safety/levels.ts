@@ -1,7 +1,7 @@
 /** The five levels side by side: the choice, what each allows, and what it would have done last week. */
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
-import type { Level, LevelRules } from '../../lib/safety/levels.ts'
+import type { AutomationLevel, LevelRules } from '../../lib/safety/levels.ts'
 import { block, faultOf } from '../account/block.ts'
 import { pairs } from '../cluster/page-header.ts'
 import { button } from '../components/button.ts'
@@ -14,12 +14,12 @@ export type Ability = 'does it' | 'by day' | 'in runbooks' | 'asks' | 'never'
 /** `byLevel`: from level 1 to 5. */
 export type AbilityRow = { what: string; byLevel: Ability[] }
 /** How many changes would have run without a question, and how many would have asked. */
-export type LevelWeek = { level: Level; alone: number; asked: number }
+export type LevelWeek = { level: AutomationLevel; alone: number; asked: number }
 
 export const entries = ({ levels }: Pick<MachinesPage, 'levels'>) =>
-  Object.entries(levels).map(([n, line]) => [Number(n) as Level, line] as const)
+  Object.entries(levels).map(([n, line]) => [Number(n) as AutomationLevel, line] as const)
 
-const levelCard = (m: MachinesPage, level: Level, { title, meaning }: LevelRules) =>
+const levelCard = (m: MachinesPage, level: AutomationLevel, { title, meaning }: LevelRules) =>
   html`<label for="level-${level}"${level === m.level ? html` class="current"` : ''}><strong><input type="radio" id="level-${level}" name="level" value="${level}"${level === (m.wanted ?? m.level) ? html` checked` : ''}>${level} ${title}</strong>
 <span>${meaning}</span>${level === m.level ? html`<small>now</small>` : ''}</label>`
 

@@ -17,11 +17,11 @@ export type Thing = {
   vital: boolean
 }
 
-export type Tie = { from: string; to: string; what: string }
+export type GraphEdge = { from: string; to: string; what: string }
 
 export type Drawing = {
   things: readonly Thing[]
-  ties: readonly Tie[]
+  ties: readonly GraphEdge[]
   /** One sentence for those who do not see it. */
   label: string
 }
@@ -55,7 +55,7 @@ ${[...boxes.values()].map(drawn)}
 const MARGIN = 24
 
 /** A box is high enough for its outgoing edges; shorter columns are centred. */
-const placed = (things: readonly Thing[], ties: readonly Tie[]): Map<string, Box> => {
+const placed = (things: readonly Thing[], ties: readonly GraphEdge[]): Map<string, Box> => {
   const heightOf = ({ key }: Thing) =>
     key === 'jarvis' ? LOW : Math.max(LOW, ties.filter((t) => t.from === key).length * PORT + 12)
   const columns = COLUMNS.map((column) =>
@@ -82,7 +82,7 @@ const port = (box: Box, n: number, of: number, apart: number) =>
   short(box.y + box.h / 2 + (n - (of - 1) / 2) * apart)
 
 /** The label is at the target of Jarvis' own edges, else at the source, where there is room. */
-const line = (tie: Tie, all: readonly Tie[], boxes: Map<string, Box>) => {
+const line = (tie: GraphEdge, all: readonly GraphEdge[], boxes: Map<string, Box>) => {
   const [from, to] = [boxes.get(tie.from)!, boxes.get(tie.to)!]
   const leaving = all.filter((t) => t.from === tie.from)
   const arriving = all.filter((t) => t.to === tie.to)

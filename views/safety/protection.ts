@@ -4,7 +4,7 @@ import { html } from 'hono/html'
 import { count } from '../../lib/base/format.ts'
 import { isKeyOf } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Edge, ProtectedObject, Source } from '../../lib/safety/dependencies.ts'
+import type { Edge, ProtectedObject, ProtectionSource } from '../../lib/safety/dependencies.ts'
 import { block, faultOf } from '../account/block.ts'
 import { type SettingsPart, settingsPart } from '../account/parts.ts'
 import { button } from '../components/button.ts'
@@ -40,7 +40,7 @@ export type ProtectionPage = {
 /** `fixed`: why the operator cannot take the protection away; undefined = possible. */
 export type ProtectedRow = ProtectedObject & { fixed: string | undefined }
 
-export const sourceWords: Record<Source, string> = {
+export const sourceWords: Record<ProtectionSource, string> = {
   self: 'Jarvis runs on it',
   role: 'the configuration',
   ha: 'high availability',

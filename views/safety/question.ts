@@ -16,7 +16,7 @@ import type { Html } from '../layout.ts'
 import { listingFigure } from './listings.ts'
 
 /** `back`: the page of the click, to which Cancel returns. */
-export type Question = { back: string; fault?: Closed['fault'] }
+export type ConfirmationContext = { back: string; fault?: Closed['fault'] }
 
 /** Without a summary, a plan has only the state that it expects, which would read as the present state. */
 const describeEffect = ({ summary, expected, goes }: CardFacts): string => {
@@ -24,7 +24,7 @@ const describeEffect = ({ summary, expected, goes }: CardFacts): string => {
   return goes ? '' : `Expected result: ${summary}`
 }
 
-export const questionCard = (facts: CardFacts, { back, fault }: Question): Html => {
+export const questionCard = (facts: CardFacts, { back, fault }: ConfirmationContext): Html => {
   const { id, risk, action, goes, why, showsWhy, isRaised, verb } = facts
   const because = isRaised ? why.replace('This needs approval', 'Jarvis asks') : ''
   const paragraphs = [describeEffect(facts), goes === 'Nothing' ? '' : goes, because].filter(

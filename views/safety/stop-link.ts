@@ -1,10 +1,10 @@
 /** The page behind the STOP link of a message: one button, and nothing else works without a login. */
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
-import { type Hour, type LoginBody, loginCard } from '../account/login.ts'
+import { type LoginBody, type LoginClock, loginCard } from '../account/login.ts'
 import { button } from '../components/button.ts'
 
-export type StopLinkPage = Hour & {
+export type StopLinkPage = LoginClock & {
   code: string
   state: 'asks' | 'pressed' | 'invalid'
 }

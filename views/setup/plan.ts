@@ -4,7 +4,7 @@ import type { TokenRole } from '../../lib/base/config/connections.ts'
 import { DEFAULT_SITE } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Learned } from '../../lib/cluster/proxmox/tls.ts'
-import type { Proposal } from '../../lib/startup/setup/wizard/proposal.ts'
+import type { SetupProposal } from '../../lib/startup/setup/wizard/proposal.ts'
 import type { PageBody } from '../cluster/page-header.ts'
 import { button, linkButton } from '../components/button.ts'
 import { shown } from '../components/safe-text.ts'
@@ -14,7 +14,7 @@ import { checkBox, faultBox, type SetupScreen, textField } from './parts.ts'
 import { ROLE_WORDS } from './roles.ts'
 
 type PlanPage = SetupScreen & {
-  proposal: Proposal
+  proposal: SetupProposal
   certificate: Learned
   /** The form is shown as it was sent, if it has failed. */
   typed: Record<string, string> | undefined
@@ -42,7 +42,7 @@ ${m.before === undefined ? '' : html`<p>Jarvis changes <code>${m.file}</code>, a
 </section>`,
 })
 
-const position = ({ site, isFirst }: Proposal): Html | '' => {
+const position = ({ site, isFirst }: SetupProposal): Html | '' => {
   if (site)
     return html`<p class="note">${site.isNew ? 'Adding' : 'Renewing'} the site <strong>${site.id ?? DEFAULT_SITE}</strong></p>`
   return isFirst ? html`<p class="note">Step 3 of 3</p>` : ''
@@ -74,11 +74,11 @@ ${
 }
 </dl>`
 
-const commands = ({ steps }: Proposal): Html =>
+const commands = ({ steps }: SetupProposal): Html =>
   html`<ol class="commands">${steps.map(({ why, command }) => html`<li>${why}<br><code>${command}</code></li>`)}</ol>`
 
 const newTokens = (
-  proposal: Proposal,
+  proposal: SetupProposal,
 ): Html => html`<p>Jarvis logs in once as ${shown(proposal.user)}, and creates a user with a token for each of these roles.
 ${proposal.isRenewal ? 'They replace the connection that this site has now, and other programs that use its tokens lose access.' : ''}</p>
 <ul>${proposal.roles.map((role) => html`<li><strong>${role}</strong>: ${ROLE_WORDS[role]}</li>`)}</ul>

@@ -6,7 +6,7 @@ import { faultLine } from '../account/login.ts'
 import { type SettingsPart, settingsPart } from '../account/parts.ts'
 import { button, linkButton } from '../components/button.ts'
 import { field } from '../components/field.ts'
-import { glyph, type State } from '../components/icons.ts'
+import { glyph, type StateSign } from '../components/icons.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 
@@ -15,7 +15,7 @@ export type SiteRow = {
   id: string
   name?: string | undefined
   nodes: { name: string; address: string }[]
-  state?: { sign: State; text: string } | undefined
+  state?: { sign: StateSign; text: string } | undefined
 }
 
 export type SitesPage = {

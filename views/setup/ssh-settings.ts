@@ -7,7 +7,7 @@ import { faultLine } from '../account/login.ts'
 import { type SettingsPart, settingsPart } from '../account/parts.ts'
 import { button, linkButton } from '../components/button.ts'
 import { check, field } from '../components/field.ts'
-import { glyph, type State } from '../components/icons.ts'
+import { glyph, type StateSign } from '../components/icons.ts'
 import { shown } from '../components/safe-text.ts'
 
 export type SshPage = {
@@ -70,7 +70,7 @@ ${ownPasswordField('ssh-password', m.account)}
 <div class="steps">${button({ text: 'Connect', kind: 'primary' })}${testButton('Test')}
 <span class="reason">A test needs no password.${m.hasKey ? '' : ' Connect writes to the configuration file and restarts Jarvis.'}</span></div>`
 
-const outcomeOf = ({ state, node, failure }: SshCheck): [State, string] => {
+const outcomeOf = ({ state, node, failure }: SshCheck): [StateSign, string] => {
   if (state === 'works') return ['proven', 'The login works.']
   if (state === 'unconfirmed') return ['unknown', 'Confirm its host key, then test again.']
   if (state !== 'changed') return ['attention', shown(failure)]

@@ -4,12 +4,12 @@ import type { TokenRole } from '../../lib/base/config/connections.ts'
 import { count } from '../../lib/base/format.ts'
 import { DEFAULT_SITE } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Finding } from '../../lib/startup/setup/doctor/finding.ts'
+import type { DoctorFinding } from '../../lib/startup/setup/doctor/finding.ts'
 import { button, linkButton } from '../components/button.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 
-export type Connection = {
+export type ConnectionView = {
   file?: string | undefined
   name?: string | undefined
   nodes: {
@@ -25,7 +25,7 @@ export type Connection = {
 
 type Page = { title: string; body: Html }
 
-export const connectionPage = (m: Connection): Page => ({
+export const connectionPage = (m: ConnectionView): Page => ({
   title: 'Set-up',
   body: html`<h1>Set-up</h1>
 <p>${m.name ? html`Cluster <strong>${shown(m.name)}</strong>` : 'The cluster'} is connected as configured in <code>${m.file ?? ''}</code>.</p>
@@ -58,7 +58,7 @@ Add further clusters under <a href="${paths.sites()}">Sites</a>.</p>
 
 const words = { ok: 'ok', warn: 'warning', bad: 'failed' }
 
-export const checksPage = (findings: Finding[]): Page => {
+export const checksPage = (findings: DoctorFinding[]): Page => {
   const failed = findings.filter((f) => f.state === 'bad').length
   const warnings = findings.filter((f) => f.state === 'warn').length
   return {

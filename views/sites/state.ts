@@ -1,10 +1,10 @@
 import { isFresh } from '../../lib/base/clock.ts'
 import { count } from '../../lib/base/format.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
-import type { State } from '../components/icons.ts'
+import type { StateSign } from '../components/icons.ts'
 
 /** One line about a site, from its own snapshot. */
-export const stateOfSite = (snapshot: ClusterSnapshot): { sign: State; text: string } => {
+export const stateOfSite = (snapshot: ClusterSnapshot): { sign: StateSign; text: string } => {
   const { parts, cluster, nodes, guests, now } = snapshot
   const { failure } = parts.resources
   if (!isFresh(parts.resources, now))

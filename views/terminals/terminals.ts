@@ -2,7 +2,7 @@
 import { html } from 'hono/html'
 import { age } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Target } from '../../lib/workspaces/terminals/targets.ts'
+import type { TerminalTarget } from '../../lib/workspaces/terminals/targets.ts'
 import type { TerminalWithViewers } from '../../lib/workspaces/terminals/terminals.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { button, linkButton, reasoned } from '../components/button.ts'
@@ -14,7 +14,7 @@ import type { Html } from '../layout.ts'
 export type TerminalsPage = {
   now: number
   terminals: readonly TerminalWithViewers[]
-  targets: readonly Target[]
+  targets: readonly TerminalTarget[]
   /** The viewer may open terminals: people may, tokens may not. */
   may: boolean
   /** The target of the link that led here. */
@@ -83,7 +83,7 @@ const places = ({ targets, may, at }: TerminalsPage): Html => {
   <a href="${paths.guests()}">guest</a>.</p>`
 }
 
-const place = (t: Target): Html => {
+const place = (t: TerminalTarget): Html => {
   const what = { text: shown(t.label), icon: 'terminal' as const, id: domId('open', t.key) }
   const words =
     t.kind === 'node' ? 'node' : t.command ? `container, via ${shown(t.host)}` : 'its own SSH'

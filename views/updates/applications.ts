@@ -1,15 +1,15 @@
 /** The applications on `/updates` that have an updater of their own. */
-import type { Application } from '../../lib/jobs/updates/application/look.ts'
+import type { UpdatableApplication } from '../../lib/jobs/updates/application/look.ts'
 import { shown } from '../components/safe-text.ts'
 
 export type GuestApplication = {
   vmid: number
   name: string
   isVital: boolean
-  application?: Application | undefined
+  application?: UpdatableApplication | undefined
 }
 
-const stateOf = ({ version, latest, fault, obstacle }: Application): string => {
+const stateOf = ({ version, latest, fault, obstacle }: UpdatableApplication): string => {
   const has = version ? `has version ${version}` : 'has an unknown version'
   if (obstacle && !(latest && latest === version)) return `${has}. ${obstacle}`
   if (!latest)
@@ -24,7 +24,7 @@ export const applicationLines = (guests: readonly GuestApplication[]): string[] 
     application ? `${application.name} in ${vmid} ${shown(name, '')} ${stateOf(application)}` : [],
   )
 
-export const applicationJson = (application: Application | undefined) => {
+export const applicationJson = (application: UpdatableApplication | undefined) => {
   if (!application) return null
   const { name, url, version = null, latest = null, fault = null, obstacle = null } = application
   return { name, updater: url, version, latest, error: fault, obstacle }

@@ -5,18 +5,18 @@ import { nameApplicationOf } from '../../lib/base/display-names.ts'
 import { count, someOf } from '../../lib/base/format.ts'
 import { refIn, type SiteId } from '../../lib/base/sites.ts'
 import type { Retag } from '../../lib/jobs/updates/images/retag.ts'
-import type { Image } from '../../lib/jobs/updates/images/types.ts'
+import type { PendingImage } from '../../lib/jobs/updates/images/types.ts'
 import type { Package } from '../../lib/jobs/updates/packages.ts'
 import { shown } from '../components/safe-text.ts'
 import { describeTagEdit, tagsOf, unaskedIn } from './images.ts'
 import { isOfNote, type LastRun, lastRunWords } from './last-run.ts'
-import type { GuestRow, NodeRow, SiteUpdates } from './updates.ts'
+import type { GuestUpdateRow, NodeUpdateRow, SiteUpdates } from './updates.ts'
 
 /** In the order of the list. `manual`: the owner has to do something first. */
 const STATES = ['waits', 'manual', 'unknown', 'current'] as const
 
-export type Entry = {
-  of: GuestRow | NodeRow
+export type UpdateEntry = {
+  of: GuestUpdateRow | NodeUpdateRow
   title: string
   state: (typeof STATES)[number]
   changes: readonly Package[]
@@ -37,10 +37,10 @@ const OCI =
   'Only a new image updates this container, and Jarvis cannot tell whether there is one. To update it, save its data and create it again.'
 const VITAL = 'Jarvis depends on this guest, so update it in a terminal.'
 
-const lastOf = ({ last }: GuestRow, kind: LastRun['kind']): LastRun | undefined =>
+const lastOf = ({ last }: GuestUpdateRow, kind: LastRun['kind']): LastRun | undefined =>
   last && last.kind === kind && isOfNote(last) ? last : undefined
 
-const applicationOf = (guest: GuestRow): Entry | [] => {
+const applicationOf = (guest: GuestUpdateRow): UpdateEntry | [] => {
   if (!guest.application) return []
   const { name, version, latest, fault, obstacle } = guest.application
   const known = latest === version ? 'current' : obstacle ? 'manual' : 'waits'
@@ -61,7 +61,7 @@ const applicationOf = (guest: GuestRow): Entry | [] => {
   }
 }
 
-const releaseOf = (guest: GuestRow): Entry => ({
+const releaseOf = (guest: GuestUpdateRow): UpdateEntry => ({
   of: guest,
   title: 'Debian',
   state: 'manual',
@@ -78,16 +78,16 @@ const TAG = /:([^:/]+)$/
 const tagIn = (image: string): string | undefined => TAG.exec(image)?.[1]
 
 /** A registry names only the digest of a newer image, not its version. */
-const changeOf = ({ name, replaces, version }: Image): Package =>
+const changeOf = ({ name, replaces, version }: PendingImage): Package =>
   replaces
     ? { name: name.replace(TAG, ''), from: tagIn(replaces), to: tagIn(name) }
     : { name, from: version, to: 'newer image' }
 
-const imagesOf = (guest: GuestRow): Entry[] => {
+const imagesOf = (guest: GuestUpdateRow): UpdateEntry[] => {
   const { waiting = [], left = [], releaseNotes = [] } = guest.images?.found ?? {}
   const notesOf = (name: string) => releaseNotes.find(({ image }) => image === name) ?? []
   const unasked = unaskedIn(guest)
-  const pulled: Entry = {
+  const pulled: UpdateEntry = {
     of: guest,
     title: someOf(waiting.map(({ name }) => nameApplicationOf(name))) || 'Docker images',
     state: waiting.length > 0 ? 'waits' : unasked.length > 0 ? 'unknown' : 'current',
@@ -97,7 +97,7 @@ const imagesOf = (guest: GuestRow): Entry[] => {
     verb: 'images',
     last: lastOf(guest, 'images'),
   }
-  const manual = (change: Package, note: string, image = change.name): Entry => ({
+  const manual = (change: Package, note: string, image = change.name): UpdateEntry => ({
     of: guest,
     title: nameApplicationOf(change.name),
     state: 'manual',
@@ -105,7 +105,7 @@ const imagesOf = (guest: GuestRow): Entry[] => {
     notes: [note],
     releaseNotes: [notesOf(image)].flat(),
   })
-  const tagged = tagsOf(guest).flatMap((look): Entry | [] => {
+  const tagged = tagsOf(guest).flatMap((look): UpdateEntry | [] => {
     const { image, newer, changes } = look
     if (!newer) return []
     const tag = newer.minorTag ?? newer.tag
@@ -127,7 +127,7 @@ const imagesOf = (guest: GuestRow): Entry[] => {
   return [pulled, ...tagged, ...outdated.map((one) => manual(changeOf(one), one.text))]
 }
 
-const describeDoubt = (of: GuestRow | NodeRow, isCounted: boolean): string | false => {
+const describeDoubt = (of: GuestUpdateRow | NodeUpdateRow, isCounted: boolean): string | false => {
   if (!of.hasStaleLists) return !isCounted && 'Jarvis has not counted them.'
   const cure =
     'vmid' in of
@@ -136,7 +136,7 @@ const describeDoubt = (of: GuestRow | NodeRow, isCounted: boolean): string | fal
   return `Jarvis has found no package lists of the last week there, so updates may be hidden. ${cure}`
 }
 
-const packagesOf = (of: GuestRow | NodeRow): Entry => {
+const packagesOf = (of: GuestUpdateRow | NodeUpdateRow): UpdateEntry => {
   const { packages = [], left } = of
   const waiting = of.packages?.length ?? of.waiting
   return {
@@ -150,10 +150,10 @@ const packagesOf = (of: GuestRow | NodeRow): Entry => {
   }
 }
 
-const systemOf = (guest: GuestRow): Entry[] => {
+const systemOf = (guest: GuestUpdateRow): UpdateEntry[] => {
   if (guest.isOci)
     return [{ of: guest, title: 'OCI image', state: 'unknown', changes: [], notes: [OCI] }]
-  const packages: Entry = { ...packagesOf(guest), last: lastOf(guest, 'packages') }
+  const packages: UpdateEntry = { ...packagesOf(guest), last: lastOf(guest, 'packages') }
   if (guest.isVital) {
     packages.notes.push(guest.hasJarvis ? OWN : VITAL)
     packages.verb = undefined
@@ -163,7 +163,7 @@ const systemOf = (guest: GuestRow): Entry[] => {
   return [packages, { of: guest, title: 'Reboot', state: 'manual', changes: [], notes }]
 }
 
-const nodeOf = (node: NodeRow): Entry[] => {
+const nodeOf = (node: NodeUpdateRow): UpdateEntry[] => {
   const { kernel, security, last } = node
   const packages = packagesOf(node)
   if (last && isOfNote(last)) packages.last = last
@@ -174,9 +174,9 @@ const nodeOf = (node: NodeRow): Entry[] => {
   return [packages, { of: node, title: 'Kernel', state: 'waits', changes, notes, verb: 'reboot' }]
 }
 
-const rankOf = ({ last, state }: Entry): number => (last ? -1 : STATES.indexOf(state))
+const rankOf = ({ last, state }: UpdateEntry): number => (last ? -1 : STATES.indexOf(state))
 
-export const entriesOf = ({ guests, nodes }: SiteUpdates, now: number): Entry[] =>
+export const entriesOf = ({ guests, nodes }: SiteUpdates, now: number): UpdateEntry[] =>
   [
     ...guests.flatMap(applicationOf),
     ...guests.filter(({ hasNextRelease, isOci }) => hasNextRelease && !isOci).map(releaseOf),
@@ -193,7 +193,7 @@ const describeChange = ({ name, from, to }: Package): string =>
   `${name} ${[from, to].filter(Boolean).join(' → ')}`.trim()
 
 /** Words a row as one line, for the chat and for tools. */
-export const describeEntry = (entry: Entry, site: SiteId, now: number): string => {
+export const describeEntry = (entry: UpdateEntry, site: SiteId, now: number): string => {
   const { of, title, changes, notes, hasSecurity, last } = entry
   const where =
     'vmid' in of ? `in ${refIn(site, of.vmid)} ${of.name}` : `on the node ${refIn(site, of.name)}`

@@ -1,12 +1,12 @@
 /** The Docker images of the guests on `/updates`: which are outdated, and which are left alone. */
 import { age, count } from '../../lib/base/format.ts'
 import type { TagLook } from '../../lib/jobs/updates/images/tag-look.ts'
-import type { Image, Versioned } from '../../lib/jobs/updates/images/types.ts'
-import type { Look } from '../../lib/jobs/updates/looks.ts'
+import type { PendingImage, Versioned } from '../../lib/jobs/updates/images/types.ts'
+import type { UpdateLook } from '../../lib/jobs/updates/looks.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 
-type Looks = { images: Look<'images'> | undefined; tags?: TagLook[] | undefined }
+type Looks = { images: UpdateLook<'images'> | undefined; tags?: TagLook[] | undefined }
 export type GuestImages = Looks & { vmid: number; name: string; isVital: boolean }
 
 export const withDocker = <G extends GuestImages>(guests: readonly G[]): G[] =>
@@ -42,7 +42,7 @@ const headOf = (guest: GuestImages, now: number): string => {
   return `${guest.vmid} ${shown(guest.name, '')}: ${state} (asked ${age(at, now)} ago)`
 }
 
-const describeWaiting = ({ name, replaces, version }: Image): string =>
+const describeWaiting = ({ name, replaces, version }: PendingImage): string =>
   replaces
     ? `${shown(replaces)} runs, and its files now name ${shown(name)}.`
     : `${shown(name)} has a newer image${version ? ` than version ${version}` : ''}.`

@@ -4,7 +4,7 @@ import { age } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { UpdateKind } from '../../lib/jobs/updates/looks.ts'
 import type { UpdateResult } from '../../lib/jobs/updates/results.ts'
-import { glyph, type State } from '../components/icons.ts'
+import { glyph, type StateSign } from '../components/icons.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 
@@ -26,7 +26,7 @@ export type LastRun = Pick<UpdateResult, 'job' | 'at' | 'text'> & {
   kind?: UpdateKind | 'release'
 }
 
-const outcomes: Record<LastRun['outcome'], [State, string]> = {
+const outcomes: Record<LastRun['outcome'], [StateSign, string]> = {
   updated: ['proven', 'Updated'],
   rebooted: ['proven', 'Rebooted'],
   current: ['proven', 'Up to date'],
@@ -43,7 +43,7 @@ const outcomes: Record<LastRun['outcome'], [State, string]> = {
 
 const INTERRUPTED = 'Updates may have been installed, and the result was not checked. See the job.'
 
-const stateOf = ({ outcome, isSettled }: LastRun): State =>
+const stateOf = ({ outcome, isSettled }: LastRun): StateSign =>
   isSettled ? 'off' : outcomes[outcome][0]
 
 const whyOf = ({ outcome, text, isSettled }: LastRun): string => {

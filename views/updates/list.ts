@@ -10,7 +10,7 @@ import { button, linkButton } from '../components/button.ts'
 import { panel } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
-import { type Entry, entriesOf } from './entries.ts'
+import { entriesOf, type UpdateEntry } from './entries.ts'
 import { lastRunHtml } from './last-run.ts'
 import type { SiteUpdates } from './updates.ts'
 
@@ -34,7 +34,7 @@ const linkHtml = ({ image, url }: { image: string; url: string }): Html =>
 
 type Options = { site: SiteId; now: number; canStart: boolean; from: number }
 
-const rowHtml = (entry: Entry, { site, now, canStart }: Options): Html => {
+const rowHtml = (entry: UpdateEntry, { site, now, canStart }: Options): Html => {
   const { of, title, state, verb, newTag, last } = entry
   const isGuest = 'vmid' in of
   const where = `${isGuest ? of.vmid : 'Node'} ${shown(of.name, '')}`
@@ -56,7 +56,7 @@ const rowHtml = (entry: Entry, { site, now, canStart }: Options): Html => {
 <div class="detail">${changesHtml(entry.changes)}${entry.notes.map((note) => note && html`<p class="note">${shown(note)}</p>`)}${(entry.releaseNotes ?? []).map(linkHtml)}${last ? html`<p>${lastRunHtml(last, now)}</p>` : ''}</div>${canStart ? action : ''}</li>`
 }
 
-export const listHtml = (entries: readonly Entry[], options: Options): Html => {
+export const listHtml = (entries: readonly UpdateEntry[], options: Options): Html => {
   if (entries.length === 0) return html`<p>Jarvis knows of no update that waits.</p>`
   const from = options.from < entries.length ? options.from : 0
   const next = from + ROWS_ON_PAGE

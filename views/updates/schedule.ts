@@ -2,7 +2,7 @@
 import { html } from 'hono/html'
 import type { SiteId } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Report, UpdateSchedule } from '../../lib/jobs/updates/schedule/store.ts'
+import type { ScheduleReport, UpdateSchedule } from '../../lib/jobs/updates/schedule/store.ts'
 import { faultLine } from '../account/login.ts'
 import { clusterField, HOURS, scheduleLine, select } from '../backups/forms.ts'
 import { button } from '../components/button.ts'
@@ -23,7 +23,7 @@ export type ScheduleState = {
   whyPaused: string | undefined
   /** The covered guests that do not take part. `lack` is a clause. */
   lacking: { vmid: number; name: string; lack: string }[]
-  last: (Report & { when: string }) | undefined
+  last: (ScheduleReport & { when: string }) | undefined
   /** Those that the guests of the site have. */
   tags: string[]
 }

@@ -7,20 +7,21 @@ import { linkButton } from '../components/button.ts'
 import type { Html } from '../layout.ts'
 import { pageOf } from '../panels/guests-search.ts'
 
-export type Form = 'guests' | 'nodes'
+export type UpdateFormName = 'guests' | 'nodes'
 
-export type Selection = {
+export type UpdateSelectionView = {
   /** The value of `?site=`. */
   chosenSite?: string | undefined
   page?: number | undefined
   /** The table in which every row is selected. */
-  all?: { site: SiteId; form: Form } | undefined
+  all?: { site: SiteId; form: UpdateFormName } | undefined
 }
 
-export const anchorOf = (site: SiteId, form: Form): string => `all-${form}-${site ?? DEFAULT_SITE}`
+export const anchorOf = (site: SiteId, form: UpdateFormName): string =>
+  `all-${form}-${site ?? DEFAULT_SITE}`
 
 /** A page has as many guests as one update can take. */
-export const guestsOnPage = <Guest>(guests: readonly Guest[], { page }: Selection) =>
+export const guestsOnPage = <Guest>(guests: readonly Guest[], { page }: UpdateSelectionView) =>
   pageOf(guests, page, MOST_UPDATED)
 
 export const pageWith = (guests: readonly { vmid: number }[], vmid: number): number => {
@@ -28,7 +29,11 @@ export const pageWith = (guests: readonly { vmid: number }[], vmid: number): num
   return Math.floor(Math.max(0, index) / MOST_UPDATED) + 1
 }
 
-export const guestPager = (site: SiteId, guests: readonly unknown[], m: Selection): Html | '' => {
+export const guestPager = (
+  site: SiteId,
+  guests: readonly unknown[],
+  m: UpdateSelectionView,
+): Html | '' => {
   if (guests.length <= MOST_UPDATED) return ''
   const { page, rows } = guestsOnPage(guests, m)
   const before = (page - 1) * MOST_UPDATED
@@ -43,7 +48,7 @@ export const guestPager = (site: SiteId, guests: readonly unknown[], m: Selectio
   return html`<div class="steps"><span>${before + 1} to ${last} of ${guests.length}</span>${previous}${next}</div>`
 }
 
-export const selectAll = (site: SiteId, form: Form, m: Selection): Html => {
+export const selectAll = (site: SiteId, form: UpdateFormName, m: UpdateSelectionView): Html => {
   const { chosenSite, page, all } = m
   if (all?.site === site && all?.form === form)
     return linkButton({ text: 'Select none', href: paths.updatesAt({ site: chosenSite, page }) })

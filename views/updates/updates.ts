@@ -37,11 +37,11 @@ import {
 } from './schedule.ts'
 import {
   anchorOf,
-  type Form,
   guestPager,
   guestsOnPage,
-  type Selection,
   selectAll,
+  type UpdateFormName,
+  type UpdateSelectionView,
 } from './selection.ts'
 import { consentQuestion } from './versions.ts'
 
@@ -56,7 +56,7 @@ type Row = {
   left: LeftOut | undefined
 }
 /** `isVital`: Jarvis depends on it, and so refuses its update. `needsReboot` is a clause that says why. */
-export type GuestRow = Row &
+export type GuestUpdateRow = Row &
   GuestApplication &
   GuestImages & {
     checks: number
@@ -68,24 +68,29 @@ export type GuestRow = Row &
     needsReboot: string | undefined
   }
 type KernelState = Kernel & { needsReboot: boolean }
-export type NodeRow = Row & { security: number | undefined; kernel: KernelState | undefined }
+export type NodeUpdateRow = Row & { security: number | undefined; kernel: KernelState | undefined }
 
 /** A form that was refused. `ticked` has `name=value` of its checkboxes. */
-export type Refused = { site: SiteId; form: Form; fault: string; ticked: string[] }
+export type RefusedUpdateForm = {
+  site: SiteId
+  form: UpdateFormName
+  fault: string
+  ticked: string[]
+}
 
 export type SiteUpdates = {
   site: SiteId
   hasSsh: boolean
   running: { id: number; title: string } | undefined
-  guests: GuestRow[]
-  nodes: NodeRow[]
+  guests: GuestUpdateRow[]
+  nodes: NodeUpdateRow[]
   /** The guests that do not run, and the nodes that are not online. */
   unseen: string[]
   schedule: ScheduleState
   probations: ProbationRow[]
   holds: HoldRow[]
 }
-export type UpdatesPage = Selection & {
+export type UpdatesPage = UpdateSelectionView & {
   now: number
   mayAct: boolean
   isCounting: boolean
@@ -94,7 +99,7 @@ export type UpdatesPage = Selection & {
   /** What to try in demo mode. */
   hint?: string | undefined
   sites: SiteUpdates[]
-  refused?: Refused | undefined
+  refused?: RefusedUpdateForm | undefined
   refusedSchedule?: (RefusedSchedule & { site: SiteId }) | undefined
 }
 
@@ -103,7 +108,7 @@ const figure = <R>(head: string, of: (row: R) => number | undefined): Column<R> 
   text: (row) => String(of(row) ?? DASH),
 })
 
-const lastColumn = <R extends Row & Partial<Pick<GuestRow, 'needsReboot'>>>(
+const lastColumn = <R extends Row & Partial<Pick<GuestUpdateRow, 'needsReboot'>>>(
   now: number,
 ): Column<R> => ({
   key: 'last',
@@ -115,13 +120,13 @@ const lastColumn = <R extends Row & Partial<Pick<GuestRow, 'needsReboot'>>>(
   html: ({ last }) => (last ? lastRunHtml(last, now) : DASH),
 })
 
-const kernelText = ({ kernel }: NodeRow): string => {
+const kernelText = ({ kernel }: NodeUpdateRow): string => {
   if (!kernel) return DASH
   if (kernel.needsReboot) return `Reboot required for ${shown(kernel.next)}`
   return `${shown(kernel.running)}${kernel.isPinned ? ' (pinned)' : ''}`
 }
 
-const kernelColumn: Column<NodeRow> = {
+const kernelColumn: Column<NodeUpdateRow> = {
   key: 'kernel',
   head: 'Kernel',
   headClass: 'kernel',
@@ -149,9 +154,9 @@ const tablesOf = (m: UpdatesPage, one: SiteUpdates) => {
   const all = m.all?.site === one.site ? m.all?.form : undefined
   const choice = (name: string, value: string | number, label: string, isTicked: boolean) =>
     canStart(m, one) ? checkboxIn(m, one.site)(name, value, label, isTicked) : label
-  const labelOf = ({ vmid, name }: GuestRow) => `${vmid} ${shown(name, '')}`
+  const labelOf = ({ vmid, name }: GuestUpdateRow) => `${vmid} ${shown(name, '')}`
   return {
-    guests: createTable<GuestRow>({
+    guests: createTable<GuestUpdateRow>({
       class: 'plain',
       columns: [
         {
@@ -168,7 +173,7 @@ const tablesOf = (m: UpdatesPage, one: SiteUpdates) => {
         lastColumn(m.now),
       ],
     }),
-    nodes: createTable<NodeRow>({
+    nodes: createTable<NodeUpdateRow>({
       class: 'plain',
       columns: [
         {
@@ -191,7 +196,7 @@ const selectionForms = (m: UpdatesPage, one: SiteUpdates): Html => {
   const checkbox = checkboxIn(m, site)
   const onPage = guestsOnPage(guests, m).rows
   const asked = m.refused ?? m.all ?? (m.page ? { site, form: 'guests' } : undefined)
-  const form = (what: Form, purpose: string, table: Html, controls: Html): Html =>
+  const form = (what: UpdateFormName, purpose: string, table: Html, controls: Html): Html =>
     html`<details class="updates-${what}" id="${anchorOf(site, what)}"${asked?.site === site && asked?.form === what ? html` open` : ''}><summary>All ${what}${canStart(m, one) ? `: ${purpose}` : ''}</summary>${
       canStart(m, one)
         ? html`<form class="stack" method="post" action="${paths.updatesOf(what)}">${clusterField(site)}${table}${controls}</form>`

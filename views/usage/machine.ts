@@ -1,7 +1,7 @@
 /** What uses the memory and the disk of a guest or node: as panels, text and JSON. */
 import { html } from 'hono/html'
 import { bytes, count } from '../../lib/base/format.ts'
-import type { Usage } from '../../lib/cluster/inside/types.ts'
+import type { InsideUsage } from '../../lib/cluster/inside/types.ts'
 import type { Use } from '../../lib/cluster/state/types.ts'
 import type { SpaceLook } from '../../lib/jobs/space/types.ts'
 import { block, errorBody, type Got, gotJson } from '../cluster/loaded.ts'
@@ -25,7 +25,7 @@ export type MemoryPart = {
 type Memory = {
   use: Use
   parts: readonly MemoryPart[]
-  processes: Usage['processes']
+  processes: InsideUsage['processes']
   at: number | undefined
 }
 

@@ -2,7 +2,7 @@
 
 import { timeOfDay } from '../../lib/base/format.ts'
 import { cut } from '../../lib/base/output/columns.ts'
-import type { WallPanel } from '../../lib/base/urls.ts'
+import type { WallPanelName } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { Frame } from '../components/panel-state.ts'
 import { columns, type TextColumn } from '../components/text-table.ts'
@@ -16,7 +16,7 @@ const MOST_ROWS = 9
 const NOTE_COLUMNS = 70
 
 export const wallListOf = (
-  name: WallPanel,
+  name: WallPanelName,
   snapshot: ClusterSnapshot,
   extra: PanelData,
 ): WallList => {

@@ -7,7 +7,7 @@ import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.t
 import { part } from '../components/labels.ts'
 import { shown } from '../components/safe-text.ts'
 import type { WallNode } from '../components/wall-screen.ts'
-import { type Signs, signFor } from '../panels/problem-signs.ts'
+import { type ProblemSigns, signFor } from '../panels/problem-signs.ts'
 
 const MOST_NODES = 8
 
@@ -15,7 +15,11 @@ const MOST_NODES = 8
 export const isSilent = ({ parts: { resources: r } }: ClusterSnapshot, now: number): boolean =>
   r.at !== undefined && !isFresh(r, now)
 
-export const tilesOf = (snapshot: ClusterSnapshot, now: number, signs: Signs): WallNode[] => {
+export const tilesOf = (
+  snapshot: ClusterSnapshot,
+  now: number,
+  signs: ProblemSigns,
+): WallNode[] => {
   const silentSince = isSilent(snapshot, now) ? snapshot.parts.resources.at : undefined
   const tile = (n: NodeState) => tileOf(n, silentSince, signs)
   const { nodes } = snapshot
@@ -33,7 +37,7 @@ export const tilesOf = (snapshot: ClusterSnapshot, now: number, signs: Signs): W
   ]
 }
 
-const tileOf = (n: NodeState, silentSince: number | undefined, signs: Signs): WallNode => {
+const tileOf = (n: NodeState, silentSince: number | undefined, signs: ProblemSigns): WallNode => {
   const ramShare = part(n.memory)
   const since =
     n.reach !== 'online'
@@ -71,7 +75,11 @@ const footOf = (n: NodeState): WallNode['foot'] => {
 }
 
 /** All that have no tile of their own as one: the mean of their load, the sum of their memory. */
-const restOf = (nodes: NodeState[], silentSince: number | undefined, signs: Signs): WallNode => {
+const restOf = (
+  nodes: NodeState[],
+  silentSince: number | undefined,
+  signs: ProblemSigns,
+): WallNode => {
   const cpus = nodes.flatMap((n) => n.cpu ?? [])
   const memory = nodes.flatMap((n) => n.memory ?? [])
   const used = memory.reduce((sum, m) => sum + m.used, 0)

@@ -9,7 +9,7 @@ import { cut, width } from '../../lib/base/output/columns.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import type { ClusterSnapshot, GuestState, StorageState } from '../../lib/cluster/state/types.ts'
 import { judged } from '../checks/state.ts'
-import { partsOf, sentenceOf, stepWords, type Tone } from '../cluster/headline.ts'
+import { type HeadlineTone, partsOf, sentenceOf, stepWords } from '../cluster/headline.ts'
 import { moment, part } from '../components/labels.ts'
 import { shown } from '../components/safe-text.ts'
 import { taskTypeWords } from '../components/task-types.ts'
@@ -25,7 +25,7 @@ import type {
 } from '../components/wall-screen.ts'
 import { letterOf } from '../components/wall-screen.ts'
 import { type HistoryRow, historyOf } from '../panels/history.ts'
-import { type Signs, signFor, signsOf } from '../panels/problem-signs.ts'
+import { type ProblemSigns, signFor, signsOf } from '../panels/problem-signs.ts'
 import type { PanelData } from '../panels/types.ts'
 import { checkSigns } from '../panels/wall.ts'
 import { shareRoom } from './grid.ts'
@@ -78,7 +78,12 @@ export const wallMoment = (
   version,
 })
 
-const bands: Record<Tone, Band> = { well: 'well', attention: 'amber', lost: 'red', unseen: 'grey' }
+const bands: Record<HeadlineTone, Band> = {
+  well: 'well',
+  attention: 'amber',
+  lost: 'red',
+  unseen: 'grey',
+}
 
 /** The headline of the HUD, cut to a sentence that can be read from across the room, and a line below. */
 export const headOf = (snapshot: ClusterSnapshot, extra: PanelData): WallHead => {
@@ -149,7 +154,7 @@ const byImportance = (all: readonly GuestState[], extra: PanelData): GuestState[
     .map(({ guest }) => guest)
 }
 
-const guestSign = (g: GuestState, silent: boolean, signs: Signs): WallSign => {
+const guestSign = (g: GuestState, silent: boolean, signs: ProblemSigns): WallSign => {
   if (silent || g.condition === 'unknown') return 'unknown'
   const is = g.condition === 'running' ? 'well' : g.condition === 'stopped' ? 'off' : 'attention'
   return signFor(signs, keyOf('guest', guestRef(g)), is)
@@ -178,7 +183,7 @@ const chosen = (all: WallName[], room: number): WallName[] => {
 const fullest = (
   { storages, nodes }: ClusterSnapshot,
   silent: boolean,
-  signs: Signs,
+  signs: ProblemSigns,
 ): WallName | undefined => {
   const away = new Set(nodes.filter((n) => n.reach !== 'online').map((n) => n.name))
   const seen = storages.filter((s) => !s.nodes.every((n) => away.has(n)))

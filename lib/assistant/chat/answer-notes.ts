@@ -1,9 +1,9 @@
 /** What an answer must say besides its text: that it, its question or its look-ups were cut short. */
-import type { Stop } from '../llm/types.ts'
+import type { ModelStopReason } from '../llm/types.ts'
 import { isExcerpt } from './excerpt.ts'
 
 /** A model that ends its answer like this was not finished. */
-export const stopNotes: Partial<Record<Stop, string>> = {
+export const stopNotes: Partial<Record<ModelStopReason, string>> = {
   length: 'The answer ends here because it reached its length limit. Ask Jarvis to go on.',
   declined: 'The model declined to go on.',
   paused: 'The model paused before the end of its answer. Ask Jarvis to go on.',
@@ -16,7 +16,7 @@ const LAST_ROUND = 'The model kept calling tools, so Jarvis made it answer with 
 
 /** Undefined if the answer needs no note. */
 export const noteFor = (
-  stop: Stop | undefined,
+  stop: ModelStopReason | undefined,
   question: string,
   wasLastRound: boolean,
 ): string | undefined =>

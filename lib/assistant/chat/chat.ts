@@ -21,21 +21,21 @@ import { taintContextOf } from '../../tools/policy-input.ts'
 import type { Reader, ToolExecutor } from '../../tools/types.ts'
 import type { Llm } from '../llm/llm.ts'
 import type { Memory } from '../memory/memory.ts'
-import type { Evidence } from './evidence.ts'
+import type { TurnEvidence } from './evidence.ts'
 import type { IntentAnswer } from './intents/answer.ts'
 import { YES } from './intents/languages/en-messages.ts'
 import { createLiveTurns, type TurnNews } from './live-turns.ts'
 import { createRequests } from './model-request.ts'
 import { createOrderTurns } from './order-turn.ts'
-import type { PlanOptions } from './planned-orders.ts'
+import type { PlannedOrderOptions } from './planned-orders.ts'
 import { createQuestions, ownerOf } from './questions.ts'
 import { keepInMemory, type MemoryOfChat } from './remembering.ts'
 import {
+  type ChatExchange,
+  type ChatStep,
   type Conversation,
+  type ConversationOrigin,
   createChatStore,
-  type Exchange,
-  type Origin,
-  type Step,
   type Turn,
 } from './store.ts'
 import {
@@ -49,10 +49,10 @@ import {
 } from './text.ts'
 import { outcomeOf, recoverStep } from './tool-outcome.ts'
 import { halted, runTurn } from './turn.ts'
-import { type Ending, SERVER_CLOSING } from './turn-events.ts'
+import { SERVER_CLOSING, type TurnEnding } from './turn-events.ts'
 import { watchWaitingSteps } from './waiting-steps.ts'
 
-export type ChatOptions = PlanOptions & {
+export type ChatOptions = PlannedOrderOptions & {
   log: Log
   bus: Pick<Bus<Events>, 'emit' | 'on'>
   llm: Pick<Llm, 'stream' | 'status'>
@@ -75,7 +75,7 @@ export type ChatOptions = PlanOptions & {
 
 export type RuleRequest = {
   reader: Reader
-  earlier: readonly Exchange[]
+  earlier: readonly ChatExchange[]
   /** Who gives an order, if that is somebody other than the reader. */
   orderedBy?: Requester | undefined
 }
@@ -93,23 +93,23 @@ export type Rules = {
 
 /** A turn with its steps, and the text that is being written now. */
 export type LiveTurn = Turn & {
-  steps: Step[]
-  evidence?: Evidence | undefined
+  steps: ChatStep[]
+  evidence?: TurnEvidence | undefined
   saying?: string | undefined
   status?: string | undefined
 }
 
-export type Question = {
+export type TurnRequest = {
   /** Undefined starts a new conversation. */
   conversation?: number | undefined
   text: string
   caller: Requester
-  origin: Origin
+  origin: ConversationOrigin
   /**
    * Earlier messages, for clients that keep the conversation themselves (OpenAI clients send all of
    * it each time).
    */
-  history?: readonly Exchange[] | undefined
+  history?: readonly ChatExchange[] | undefined
   /**
    * The source of text written by others in the question. Taints the conversation before the model
    * is asked.
@@ -122,25 +122,25 @@ export type Question = {
 /**
  * Who owns a conversation: an account, a token or the command line. A name alone proves nothing.
  */
-export type Owner = Pick<Requester, 'kind' | 'name' | 'token'>
+export type ConversationOwner = Pick<Requester, 'kind' | 'name' | 'token'>
 
 export type Chat = {
   /**
    * Stores the turn and starts it. Throws `invalid`, `not-found`, `forbidden`, `busy`, `halted`.
    */
-  ask(question: Question): Turn
+  ask(question: TurnRequest): Turn
   /** Stops a turn. Machines can stop only their own. Actions that have already started continue. */
-  cancel(turn: number, by: Owner): void
+  cancel(turn: number, by: ConversationOwner): void
   turn(id: number): LiveTurn | undefined
   /** Tokens used by a turn so far. */
   tokensOf(turn: number): { in: number; out: number }
   /** A conversation with its turns, oldest first. Only for its owner. Throws `not-found`. */
-  read(id: number, caller: Owner): { conversation: Conversation; turns: LiveTurn[] }
-  list(caller: Owner, words?: string): Conversation[]
-  rename(id: number, title: string, caller: Owner): void
-  drop(id: number, caller: Owner): void
+  read(id: number, caller: ConversationOwner): { conversation: Conversation; turns: LiveTurn[] }
+  list(caller: ConversationOwner, words?: string): Conversation[]
+  rename(id: number, title: string, caller: ConversationOwner): void
+  drop(id: number, caller: ConversationOwner): void
   /** The conversation as Markdown. */
-  asMarkdown(id: number, caller: Owner): string
+  asMarkdown(id: number, caller: ConversationOwner): string
   /** Calls `listener` for every event of a turn. Returns a function that unsubscribes. */
   follow(turn: number, listener: (news: TurnNews) => void): () => void
   /** Ends the turns of those who lost their rights, also those that wait. */
@@ -176,7 +176,7 @@ export const createChat = (options: ChatOptions): Chat => {
     }
   })
 
-  const finish = (turn: Turn, { state, why }: Ending) => {
+  const finish = (turn: Turn, { state, why }: TurnEnding) => {
     live.forget(turn.id)
     if (state !== 'waiting') orders.end(turn, { state, why })
     const { caller } = turn
@@ -247,7 +247,7 @@ export const createChat = (options: ChatOptions): Chat => {
   })
 
   /** If no model answers, the rules do as they would without one, unless the model has already acted. */
-  const askModel = async (turn: Turn, stopped: AbortSignal): Promise<Ending> => {
+  const askModel = async (turn: Turn, stopped: AbortSignal): Promise<TurnEnding> => {
     const { llm, rules } = options
     const request = () => requests.of(store.turn(turn.id) ?? turn)
     const turnOptions = { store, llm, executor, request, show, asksForNoChange, isOfModel: true }
@@ -265,7 +265,7 @@ export const createChat = (options: ChatOptions): Chat => {
   }
 
   /** `lookUp`: reads the answer of the rules, in place of a model. */
-  const run = (turn: Turn, lookUp?: (stopped: AbortSignal) => Promise<Ending>) => {
+  const run = (turn: Turn, lookUp?: (stopped: AbortSignal) => Promise<TurnEnding>) => {
     if (isClosed || running.has(turn.id) || endIfWithoutRights(turn)) return
     const controller = new AbortController()
     running.set(turn.id, controller)
@@ -279,7 +279,7 @@ export const createChat = (options: ChatOptions): Chat => {
         ? orders.run(turn, stopped)
         : askModel(turn, stopped)
     work
-      .catch((error): Ending => {
+      .catch((error): TurnEnding => {
         const appError = toAppError(error)
         log.error('chat: a turn failed', { turn: turn.id, reason: appError.message })
         return { state: 'failed', why: appError.message }
@@ -353,7 +353,7 @@ export const createChat = (options: ChatOptions): Chat => {
   }
 
   /** Continues a turn when the approval or action that it waited for has ended. */
-  const resumeAfter = (step: Step) => {
+  const resumeAfter = (step: ChatStep) => {
     const turn = store.turn(step.turn)
     const outcome = turn && outcomeOf(step, turn, options)
     if (!outcome) return
@@ -445,7 +445,7 @@ export const createChat = (options: ChatOptions): Chat => {
  * through a token, the command line or another program, are requests of a machine.
  */
 const orderCallerOf = (
-  { caller, origin, tainted, isSpoken, text }: Question,
+  { caller, origin, tainted, isSpoken, text }: TurnRequest,
   turn: Turn,
 ): Requester =>
   caller.kind === 'person' &&

@@ -10,8 +10,8 @@ import type {
   ClusterSnapshot,
   GuestState,
   NodeState,
-  Part,
   SiteState,
+  SourceStatus,
   StorageState,
 } from '../../cluster/state/types.ts'
 import type { PresentProblem } from '../../incidents/incidents.ts'
@@ -36,12 +36,12 @@ export const summaryOf = (
   ].join('\n')
 
 /** One sentence per object, by its name. Without load and usage, which change at every poll. */
-export type ClusterFacts = ReadonlyMap<string, string>
+export type ClusterSentences = ReadonlyMap<string, string>
 
 export const factsOf = (
   snapshot: ClusterSnapshot,
   problems: readonly PresentProblem[] = [],
-): ClusterFacts =>
+): ClusterSentences =>
   new Map([
     [
       'data',
@@ -61,7 +61,7 @@ export const factsOf = (
 
 const fact = (name: string, state: string): [string, string] => [name, `${name} is ${state}.`]
 
-export const changesSince = (before: ClusterFacts, now: ClusterFacts): string[] => [
+export const changesSince = (before: ClusterSentences, now: ClusterSentences): string[] => [
   ...[...now].filter(([name, says]) => before.get(name) !== says).map(([, says]) => says),
   ...[...before.keys()].filter((name) => !now.has(name)).map((name) => `${name} is gone.`),
 ]
@@ -109,7 +109,7 @@ const problemLine = (problems: readonly PresentProblem[]): string => {
 }
 
 const dataAge = ({ parts, now }: ClusterSnapshot): string => {
-  const { at, limit, failure }: Part = parts.resources
+  const { at, limit, failure }: SourceStatus = parts.resources
   if (at === undefined) return 'No data about the cluster yet.'
   const stale = now - at > limit ? ' This data is STALE: say so.' : ''
   const why = failure ? ` Error: ${harmless(failure.text, 160)}` : ''

@@ -2,10 +2,10 @@
 import { harmless } from '../../base/sanitize.ts'
 import type { Safety } from '../../safety/safety.ts'
 import { toolNamed } from '../../tools/registry.ts'
-import type { Step, Turn } from './store.ts'
+import type { ChatStep, Turn } from './store.ts'
 
 /** Each call as its tool and target: `guest_status 303`. */
-export type Evidence = {
+export type TurnEvidence = {
   lookedUp: string[]
   changed: string[]
   /** Actions that failed or were interrupted, and so may have changed something. */
@@ -15,7 +15,7 @@ export type Evidence = {
   /** All of it as one line for people. */
   text: string
 }
-type Group = Exclude<keyof Evidence, 'text'>
+type Group = Exclude<keyof TurnEvidence, 'text'>
 
 type Approvals = Pick<Safety['approvals'], 'current'>
 
@@ -23,8 +23,8 @@ type Approvals = Pick<Safety['approvals'], 'current'>
 export const evidenceOf = (
   approvals: Approvals,
   { state, model }: Turn,
-  steps: Step[],
-): Evidence | undefined => {
+  steps: ChatStep[],
+): TurnEvidence | undefined => {
   if (model === 'rules' || state === 'queued' || state === 'running') return undefined
   if (model === undefined && state === 'done') return undefined
   const calls = steps.filter(({ kind }) => kind === 'call')
@@ -46,13 +46,13 @@ export const evidenceOf = (
 const ABOUT_JARVIS = new Set(['find_tools', 'memory_search', 'remember', 'forget'])
 
 /** Whether a tool has shown the model anything that its answer can rest on. */
-export const hasEvidence = (steps: Step[]): boolean =>
+export const hasEvidence = (steps: ChatStep[]): boolean =>
   steps.some(({ tool, state }) => tool && state === 'done' && !ABOUT_JARVIS.has(tool))
 
 /** Undefined if the call has neither read nor changed anything. */
 const groupOf = (
   approvals: Approvals,
-  { tool = '', state, action, approval }: Step,
+  { tool = '', state, action, approval }: ChatStep,
 ): Group | undefined => {
   if (state === 'pending' || state === 'refused' || tool === 'find_tools') return undefined
   const known = toolNamed(tool)
@@ -67,7 +67,7 @@ const groupOf = (
 
 const MAX_TARGET = 40
 
-const labelOf = ({ tool, args = '' }: Step): string =>
+const labelOf = ({ tool, args = '' }: ChatStep): string =>
   `${tool} ${harmless(targetOf(args), MAX_TARGET)}`.trim()
 
 /** The plain values among the arguments, in the order in which the model named them. */

@@ -1,6 +1,6 @@
 /** Telegram can read what a bot sends, so the chat there reads as a viewer and gets no log. */
 import { toolNamed } from '../../tools/registry.ts'
-import type { Result, ToolExecutor, ToolRequest } from '../../tools/types.ts'
+import type { ExecutorResult, ToolExecutor, ToolRequest } from '../../tools/types.ts'
 
 /** The `from` of a paired person, and of the chat that answers that person. */
 export const TELEGRAM = 'Telegram'
@@ -18,7 +18,7 @@ export const TOOLS_IN_TELEGRAM: readonly string[] = `application_list backup_job
   load_history network_status node_health node_status query_events recent_tasks storage_status temperatures
   update_status`.split(/\s+/)
 
-const NEEDS_LOGIN: Result = {
+const NEEDS_LOGIN: ExecutorResult = {
   state: 'refused',
   text: 'This needs your login, because Telegram can read this chat.',
   took: 0,
@@ -28,7 +28,7 @@ const NEEDS_LOGIN: Result = {
 export const callForChat = async (
   executor: Pick<ToolExecutor, 'call'>,
   request: ToolRequest,
-): Promise<Result> => {
+): Promise<ExecutorResult> => {
   const { caller } = request
   const tool = caller.from === TELEGRAM && caller.kind === 'machine' && toolNamed(request.tool)
   const needsLogin = tool && !TOOLS_IN_TELEGRAM.includes(tool.name)

@@ -32,15 +32,15 @@ import {
 import type { Language } from './intents/languages/language.ts'
 import { asksForNoChange, plainOf } from './intents/loose-orders.ts'
 import { readMemoryOrder } from './intents/memory-orders.ts'
-import type { Subject } from './intents/names.ts'
+import type { QuestionSubject } from './intents/names.ts'
 import { createAnswerer } from './intents/one-message.ts'
 import { NO_ORDER, NOT_PLANNED, ONLY_WHOLE_GUEST, UNCHANGED } from './intents/order-replies.ts'
 import { type OrderReading, readOrder } from './intents/orders.ts'
 import { refuseWrongDisk } from './intents/other-disk.ts'
-import { type Page, pageNamedIn } from './intents/pages.ts'
+import { type FindablePage, pageNamedIn } from './intents/pages.ts'
 import {
+  type IntentQuestion,
   isOnly,
-  type Question,
   questionBefore,
   questionsIn,
   subjectsOf,
@@ -87,7 +87,7 @@ const MOST_BUTTONS = 3
 /** `more`: look-ups that need more than the snapshot. `pages`: for suggestions. */
 export const createIntents = (
   more: readonly Lookup[] = [],
-  pages: readonly Page[] = [],
+  pages: readonly FindablePage[] = [],
 ): Intents => {
   const lookups = [...snapshotLookups, ...more]
   const status = lookups.find(({ title }) => title === 'Status')!
@@ -95,7 +95,7 @@ export const createIntents = (
 
   const answerTo = (
     message: string,
-    question: Question,
+    question: IntentQuestion,
     world: IntentContext,
   ): IntentAnswer | undefined => {
     const { words, subjects, site, language } = question
@@ -198,7 +198,7 @@ export const createIntents = (
     )
   }
 
-  const namedIn = (message: string, world: IntentContext): Subject[] => {
+  const namedIn = (message: string, world: IntentContext): QuestionSubject[] => {
     const [reading] = read(message, world)
     return reading ? subjectsOf({ ...reading, ...joined(reading.clauses) }) : []
   }

@@ -1,5 +1,5 @@
 /** Decides when a model must answer instead of calling more tools. */
-import type { Step } from './store.ts'
+import type { ChatStep } from './store.ts'
 
 export const MAX_ROUNDS = 12
 /** How often the same call runs in a turn: a second look can show that a state has changed. */
@@ -9,11 +9,11 @@ export const MAX_REPEATS = 2
 export const ANSWER_NOW =
   'No more tools can be called. Answer the question now, in words, from the results above. Say what you could not find out.'
 
-export const isSameCall = (one: Step, other: Step): boolean =>
+export const isSameCall = (one: ChatStep, other: ChatStep): boolean =>
   one.kind === 'call' && one.tool === other.tool && one.args === other.args
 
 /** After these steps of a turn: the rounds are used up, or the model repeats a call in vain. */
-export const isLastRound = (steps: Step[]): boolean =>
+export const isLastRound = (steps: ChatStep[]): boolean =>
   (steps.at(-1)?.round ?? 0) >= MAX_ROUNDS - 1 ||
   steps.some((step, i) => {
     if (step.state !== 'refused') return false

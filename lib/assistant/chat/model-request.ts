@@ -8,7 +8,7 @@ import type { Accounts } from '../../safety/accounts/accounts.ts'
 import type { Safety } from '../../safety/safety.ts'
 import type { Tool } from '../../tools/define-tool.ts'
 import { foundTools, namedTools, schemaForModels, selectTools } from '../../tools/find-tools.ts'
-import type { Entry } from '../../tools/memory/entries.ts'
+import type { MemoryEntry } from '../../tools/memory/entries.ts'
 import { tools as allTools, toolsForModel } from '../../tools/registry.ts'
 import type { ToolExecutor } from '../../tools/types.ts'
 import type { LlmRequest, ModelChoice, ToolSpec } from '../llm/types.ts'
@@ -18,9 +18,9 @@ import { factsOf, summaryOf } from './cluster-summary.ts'
 import { TELEGRAM, TELEGRAM_RULE } from './in-telegram.ts'
 import { isLastRound } from './last-round.ts'
 import {
-  type Layout,
   MAX_EARLIER_TURNS,
   type PromptInput,
+  type PromptLayout,
   promptFor,
   SUMMARY_LIFETIME_MS,
 } from './prompt.ts'
@@ -66,14 +66,14 @@ export const createRequests = (options: Options) => {
    * Matching memory entries. Text written by others taints, so it comes only to a question about the
    * past. For all other questions, the model can search the memory.
    */
-  const recallFor = (turn: Turn): Entry[] => {
+  const recallFor = (turn: Turn): MemoryEntry[] => {
     // Callers with read-only access may not read the memory.
     if (turn.caller.scope === 'view') return []
     const context = `conversation/${turn.conversation}`
     const isAboutPast = asksForMemory(turn.question)
-    const isUnasked = (entry: Entry) => !isAboutPast && isDistantSummary(entry, turn.question)
+    const isUnasked = (entry: MemoryEntry) => !isAboutPast && isDistantSummary(entry, turn.question)
     const isForeign = belongsToOther(turn.conversation)
-    const without = (entry: Entry) =>
+    const without = (entry: MemoryEntry) =>
       entry.about === context || isUnasked(entry) || isForeign(entry)
     const request = {
       budgetTokens: MEMORY_TOKENS,
@@ -87,7 +87,7 @@ export const createRequests = (options: Options) => {
     return recalled.entries
   }
 
-  const isCurrent = ({ id, edited }: Entry): boolean => {
+  const isCurrent = ({ id, edited }: MemoryEntry): boolean => {
     try {
       return memory?.find(id).edited?.at === edited?.at
     } catch {
@@ -99,7 +99,7 @@ export const createRequests = (options: Options) => {
    * Cluster summary and memory stay the same while a turn runs, so that the cache of the model finds
    * them again. A turn that has waited for hours gets new ones.
    */
-  const frozen = new Map<number, { cluster: PromptInput['cluster']; recalled: Entry[] }>()
+  const frozen = new Map<number, { cluster: PromptInput['cluster']; recalled: MemoryEntry[] }>()
   const currentFor = (turn: Turn) => {
     const known = frozen.get(turn.id)
     const at = options.clock.now()
@@ -120,7 +120,7 @@ export const createRequests = (options: Options) => {
   }
 
   /** Only in memory: without its layout, a conversation costs one reread. */
-  const layouts = new Map<string, Layout>()
+  const layouts = new Map<string, PromptLayout>()
   const fitFor = (input: PromptInput) => (choice: Partial<ModelChoice>) => {
     const { conversation, caller } = input.now.turn
     // The scope decides which tools and memory entries a prompt may hold.
@@ -152,7 +152,7 @@ export const createRequests = (options: Options) => {
    */
   const belongsToOther = (conversation: number) => {
     const owner = store.conversation(conversation)?.owner
-    return ({ about = '' }: Entry): boolean => {
+    return ({ about = '' }: MemoryEntry): boolean => {
       const [, id] = /^conversation\/(\d+)$/.exec(about) ?? []
       const other = id === undefined ? undefined : store.conversation(Number(id))
       return id !== undefined && (other?.owner !== owner || other?.origin === 'openai')
@@ -214,7 +214,7 @@ const keep = <K, V>(map: Map<K, V>, key: K, value: V): V => {
 }
 
 /** Summaries are long, and one shared word is not worth their tokens. */
-const isDistantSummary = ({ tier, pinned, text }: Entry, question: string): boolean => {
+const isDistantSummary = ({ tier, pinned, text }: MemoryEntry, question: string): boolean => {
   if (pinned || (tier !== 'conversation' && tier !== 'summary')) return false
   const known = new Set(usefulWords(text))
   const asked = usefulWords(question)

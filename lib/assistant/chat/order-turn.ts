@@ -6,16 +6,16 @@ import type { Bus } from '../../base/event-bus.ts'
 import type { Events } from '../../base/events/types.ts'
 import type { Requester } from '../../base/requester.ts'
 import type { OrderCall } from './intents/order-calls.ts'
-import { createPlannedOrders, type PlanOptions } from './planned-orders.ts'
+import { createPlannedOrders, type PlannedOrderOptions } from './planned-orders.ts'
 import type { Turn } from './store.ts'
-import { type CallOptions, runCall } from './tool-call.ts'
+import { type ChatCallOptions, runCall } from './tool-call.ts'
 import { halted } from './turn.ts'
-import type { Ending } from './turn-events.ts'
+import type { TurnEnding } from './turn-events.ts'
 
 /** `resume` is called with a turn whose planned time has come. */
 export const createOrderTurns = (
-  options: CallOptions &
-    PlanOptions & { bus: Pick<Bus<Events>, 'emit'>; stop: { signal(): AbortSignal } },
+  options: ChatCallOptions &
+    PlannedOrderOptions & { bus: Pick<Bus<Events>, 'emit'>; stop: { signal(): AbortSignal } },
   resume: (turn: number) => void,
 ) => {
   const { store, db, clock, bus } = options
@@ -32,7 +32,10 @@ export const createOrderTurns = (
   }
 
   /** Undefined once the call has succeeded. */
-  const continueCall = async (turn: Turn, stopped: AbortSignal): Promise<Ending | undefined> => {
+  const continueCall = async (
+    turn: Turn,
+    stopped: AbortSignal,
+  ): Promise<TurnEnding | undefined> => {
     const caller = requesters.get(turn.id)
     if (lastStep(turn)!.state === 'pending') {
       if (stopped.aborted) return halted(stopped)
@@ -47,7 +50,7 @@ export const createOrderTurns = (
   }
 
   /** Undefined if the plan has moved on: it got its time, or became a call. */
-  const continuePlan = (turn: Turn): Ending | undefined => {
+  const continuePlan = (turn: Turn): TurnEnding | undefined => {
     const plan = plans.find(turn.id)
     if (!plan) return { state: 'done' }
     if (plan.dueAt === null) return db.tx(() => say(turn, plans.schedule(turn.id, plan)))
@@ -84,7 +87,7 @@ export const createOrderTurns = (
     askedBy: (turn: number, caller: Requester) => void requesters.set(turn, caller),
     requesterOf: (turn: number) => requesters.get(turn),
     reportMissed,
-    end(turn: Turn, { state, why = '' }: Ending) {
+    end(turn: Turn, { state, why = '' }: TurnEnding) {
       if (state === 'failed') reportMissed(turn, why)
       requesters.delete(turn.id)
       plans.remove(turn.id)
@@ -103,7 +106,7 @@ export const createOrderTurns = (
         plans.add(turn.id, { ...call, tool: 'guest_start', timing }, caller)
       }),
     /** Continues the turn until the outcome is known, or until it waits for an approval or its time. */
-    async run(turn: Turn, stopped: AbortSignal): Promise<Ending> {
+    async run(turn: Turn, stopped: AbortSignal): Promise<TurnEnding> {
       for (;;) {
         const isCall = lastStep(turn)?.kind === 'call'
         const ending = isCall ? await continueCall(turn, stopped) : continuePlan(turn)

@@ -13,7 +13,7 @@ import { toolNamed } from '../../tools/registry.ts'
 import type { OrderCall } from './intents/order-calls.ts'
 import { dueAtOf } from './intents/timing.ts'
 
-export type PlanOptions = {
+export type PlannedOrderOptions = {
   db: Db
   clock: Clock
   timeZone: string
@@ -21,7 +21,7 @@ export type PlanOptions = {
   auth: { accounts: Pick<Accounts, 'find' | 'address'> }
 }
 
-export type Plan = Required<OrderCall> & {
+export type PlannedOrder = Required<OrderCall> & {
   by: Requester
   /** Tells whether the account is still the one that gave the order. */
   passwordAt: number | undefined
@@ -37,7 +37,10 @@ const MAX_LATE_MS = minutes(15)
 const CHECK_MS = minutes(1)
 
 /** `onDue` is called with the turn whose time has come. */
-export const createPlannedOrders = (options: PlanOptions, onDue: (turn: number) => void) => {
+export const createPlannedOrders = (
+  options: PlannedOrderOptions,
+  onDue: (turn: number) => void,
+) => {
   const { db, clock, timeZone } = options
   const { accounts } = options.auth
   const timers = new Map<number, () => void>()
@@ -64,7 +67,7 @@ export const createPlannedOrders = (options: PlanOptions, onDue: (turn: number) 
   return {
     wait,
     add(turn: number, order: Required<OrderCall>, { kind, name, from }: Requester) {
-      const plan: Omit<Plan, 'dueAt'> = {
+      const plan: Omit<PlannedOrder, 'dueAt'> = {
         ...order,
         by: { kind, name, from, scope: 'operate' },
         passwordAt: accounts.find(name)?.passwordAt,
@@ -72,7 +75,7 @@ export const createPlannedOrders = (options: PlanOptions, onDue: (turn: number) 
       }
       db.run('insert into planned_orders (turn, plan) values (?, ?)', [turn, JSON.stringify(plan)])
     },
-    find(turn: number): Plan | undefined {
+    find(turn: number): PlannedOrder | undefined {
       const row = db.first<{ plan: string; due_at: number | null }>(
         'select * from planned_orders where turn = ?',
         [turn],
@@ -80,14 +83,14 @@ export const createPlannedOrders = (options: PlanOptions, onDue: (turn: number) 
       return row && { ...JSON.parse(row.plan), dueAt: row.due_at }
     },
     /** Fixes the time, counted from now. Returns what to tell the person. */
-    schedule(turn: number, { timing, tool, label }: Plan): string {
+    schedule(turn: number, { timing, tool, label }: PlannedOrder): string {
       const dueAt = dueAtOf(timing, clock.now(), timeZone)
       db.run('update planned_orders set due_at = ? where turn = ?', [dueAt, turn])
       const time = `${dateTime(dueAt, timeZone).slice(0, 16)} (${timeZone})`
       return `${toolNamed(tool)?.title}: ${label}, planned for ${time}. If it needs an approval, Jarvis asks then. To cancel it, stop this answer.`
     },
     /** Undefined if the order may run now. */
-    whyNot({ by, passwordAt, label, args, timing, dueAt }: Plan): string | undefined {
+    whyNot({ by, passwordAt, label, args, timing, dueAt }: PlannedOrder): string | undefined {
       const account = accounts.find(by.name)
       if (!account || account.role === 'view' || account.passwordAt !== passwordAt)
         return 'the account that gave it has changed'

@@ -1,13 +1,13 @@
 /** Turns as messages for a model, and estimates of their tokens. */
 import { disarmed } from '../../base/sanitize.ts'
-import type { Message } from '../llm/types.ts'
+import type { ModelMessage } from '../llm/types.ts'
 import { excerptOf, withoutMiddle } from './excerpt.ts'
 import { ANSWER_NOW, isLastRound } from './last-round.ts'
-import type { Step, Turn } from './store.ts'
+import type { ChatStep, Turn } from './store.ts'
 import { extrasOf, findIncidentStep } from './text.ts'
 
 /** A turn with its steps. */
-export type TurnWithSteps = { turn: Turn; steps: Step[] }
+export type TurnWithSteps = { turn: Turn; steps: ChatStep[] }
 
 /** A cautious estimate: English prose has 4, JSON and German fewer. */
 export const CHARACTERS_PER_TOKEN = 3.2
@@ -30,10 +30,10 @@ const lengthOf = (text: string, tokens: number): number =>
 export const shorten = (text: string, tokens: number): string =>
   withoutMiddle(text, lengthOf(text, tokens)).replaceAll('\u2009', ' ')
 
-export const sizeOf = (messages: Message[]): number =>
+export const sizeOf = (messages: ModelMessage[]): number =>
   messages.flatMap(sizesOfParts).reduce((sum, tokens) => sum + tokens, 0)
 
-const sizesOfParts = (message: Message): number[] => {
+const sizesOfParts = (message: ModelMessage): number[] => {
   if (message.role === 'results')
     return message.results.map(({ text }) => FRAME_TOKENS.result + tokensOf(text))
   const calls = (message.role === 'assistant' && message.calls) || []
@@ -46,7 +46,7 @@ const sizesOfParts = (message: Message): number[] => {
 const questionOf = ({ question }: Turn, maxTokens: number): string =>
   excerptOf(question, lengthOf(question, maxTokens))
 
-const questionWithIncident = (turn: Turn, incident: Step, maxTokens: number): string => {
+const questionWithIncident = (turn: Turn, incident: ChatStep, maxTokens: number): string => {
   const question = questionOf(turn, maxTokens / 2)
   const account = extrasOf(incident).incident?.account ?? incident.text
   const facts = shorten(disarmed(account), maxTokens - tokensOf(question))
@@ -60,7 +60,7 @@ const noAnswer = ({ why }: Turn): string => `(${why ?? 'no answer'})`
  * Question and answer without tool results, each at most `maxTokens` long. The tools stand with the
  * question: models imitate what they seem to have said, and would invent results.
  */
-export const shortTurn = ({ turn, steps }: TurnWithSteps, maxTokens: number): Message[] => {
+export const shortTurn = ({ turn, steps }: TurnWithSteps, maxTokens: number): ModelMessage[] => {
   const said = steps.filter((s) => s.kind === 'say' && s.round > 0).map((s) => s.text)
   const done = steps
     .filter((s) => s.kind === 'call' && s.state !== 'pending')
@@ -77,10 +77,10 @@ export const wholeTurn = (
   { turn, steps }: TurnWithSteps,
   maxTokens: number,
   resultTokens: ReadonlyMap<number, number>,
-): Message[] => {
+): ModelMessage[] => {
   const isOver = turn.endedAt !== undefined
   const last = !isOver && isLastRound(steps) ? steps.at(-1) : undefined
-  const resultOf = (call: Step) =>
+  const resultOf = (call: ChatStep) =>
     shorten(call.text || call.state, resultTokens.get(call.id) ?? 0) +
     (call === last ? `\n\n${ANSWER_NOW}` : '')
   const incident = findIncidentStep(steps)
@@ -95,20 +95,24 @@ export const wholeTurn = (
   const text = incident
     ? questionWithIncident(turn, incident, maxTokens)
     : questionOf(turn, maxTokens)
-  const messages: Message[] = [{ role: 'user', text }, ...rounds]
+  const messages: ModelMessage[] = [{ role: 'user', text }, ...rounds]
   // Some chat templates refuse a question that does not follow an answer.
   if (isOver && rounds.at(-1)?.role !== 'assistant')
     messages.push({ role: 'assistant', text: noAnswer(turn) })
   return messages
 }
 
-const roundOf = (steps: Step[], maxTokens: number, resultOf: (call: Step) => string): Message[] => {
+const roundOf = (
+  steps: ChatStep[],
+  maxTokens: number,
+  resultOf: (call: ChatStep) => string,
+): ModelMessage[] => {
   const calls = steps.filter((s) => s.kind === 'call')
   const text = steps
     .filter((s) => s.kind === 'say')
     .map((s) => s.text)
     .join('\n')
-  const said: Message = {
+  const said: ModelMessage = {
     role: 'assistant',
     text: shorten(text, maxTokens),
     ...(calls.length > 0 && {
@@ -124,7 +128,7 @@ const roundOf = (steps: Step[], maxTokens: number, resultOf: (call: Step) => str
   return [said, { role: 'results', results }]
 }
 
-const argsIn = ({ args }: Step): Record<string, unknown> | undefined => {
+const argsIn = ({ args }: ChatStep): Record<string, unknown> | undefined => {
   try {
     return JSON.parse(args ?? '{}') as Record<string, unknown>
   } catch {

@@ -4,10 +4,10 @@
  * and memory, earlier turns in short, turns with their tool results.
  */
 import { minutes } from '../../base/clock.ts'
-import type { Entry } from '../../tools/memory/entries.ts'
-import type { Message, ModelChoice, Prompt, ToolSpec } from '../llm/types.ts'
+import type { MemoryEntry } from '../../tools/memory/entries.ts'
+import type { ModelChoice, ModelMessage, Prompt, ToolSpec } from '../llm/types.ts'
 import { fitBudget } from '../memory/recall.ts'
-import { type ClusterFacts, changesSince } from './cluster-summary.ts'
+import { type ClusterSentences, changesSince } from './cluster-summary.ts'
 import { digestOf, type Outline } from './digest.ts'
 import { isLastRound } from './last-round.ts'
 import {
@@ -25,9 +25,9 @@ export { shorten }
 export type PromptInput = {
   persona: string
   /** `at` in milliseconds since 1970; `time` is the same as a sentence. */
-  cluster: { at: number; time: string; summary: string; facts: ClusterFacts }
+  cluster: { at: number; time: string; summary: string; facts: ClusterSentences }
   /** Entries for this question, preferences first. `isCurrent`: neither forgotten nor edited since. */
-  memory: { entries: Entry[]; isAskedFor: boolean; isCurrent(entry: Entry): boolean }
+  memory: { entries: MemoryEntry[]; isAskedFor: boolean; isCurrent(entry: MemoryEntry): boolean }
   /** Earlier turns, oldest first. */
   before: TurnWithSteps[]
   /** All earlier turns in short, for those that do not fit. */
@@ -42,7 +42,7 @@ export type PromptInput = {
 }
 
 /** Text that Jarvis puts before a question, and the memory entries in it. */
-type Context = { text: string; entries: Entry[] }
+type Context = { text: string; entries: MemoryEntry[] }
 
 /** The start of a prompt, which a cut of the history leaves alone. */
 type Head = Context & {
@@ -53,7 +53,7 @@ type Head = Context & {
 }
 
 /** What was decided about a prompt, so that the next request repeats it to the letter. */
-export type Layout = {
+export type PromptLayout = {
   head: Head
   /** The id of the oldest turn in the prompt. */
   from: number
@@ -80,8 +80,8 @@ const MIN_RESULT_TOKENS = 200
 export const promptFor = (
   input: PromptInput,
   { provider, window = MIN_WINDOW }: Partial<ModelChoice>,
-  previous?: Layout,
-): { prompt: Prompt; layout: Layout } => {
+  previous?: PromptLayout,
+): { prompt: Prompt; layout: PromptLayout } => {
   const isLocal = provider === 'local'
   const isNewTurn = !previous?.contexts.has(input.now.turn.id)
   // Paid models read fast and charge for every token, so each question starts anew.
@@ -98,7 +98,7 @@ export const promptFor = (
   return { prompt: { system: { stable: input.persona, fresh: '' }, messages, tools }, layout }
 }
 
-const isValid = ({ head, contexts }: Layout, { cluster, memory }: PromptInput): boolean =>
+const isValid = ({ head, contexts }: PromptLayout, { cluster, memory }: PromptInput): boolean =>
   Math.abs(cluster.at - head.cluster.at) < SUMMARY_LIFETIME_MS &&
   [head, ...contexts.values()].every(({ entries }) => entries.every(memory.isCurrent))
 
@@ -124,7 +124,7 @@ const headOf = (input: PromptInput, tools: ToolSpec[], window: number): Head => 
 }
 
 /** Adds what is new. Undefined if the history must be cut. */
-const continueLayout = (layout: Layout, input: PromptInput): Layout | undefined => {
+const continueLayout = (layout: PromptLayout, input: PromptInput): PromptLayout | undefined => {
   const { now, before } = input
   const { room } = layout.head
   if (layout.from < (before[0] ?? now).turn.id) return undefined
@@ -136,7 +136,7 @@ const continueLayout = (layout: Layout, input: PromptInput): Layout | undefined 
 }
 
 /** Each result may take a share of what is left, and keeps that length in later requests. */
-const limitNewResults = (layout: Layout, input: PromptInput) => {
+const limitNewResults = (layout: PromptLayout, input: PromptInput) => {
   const { head, results } = layout
   const left = head.room - sizeOf(turnsOf(layout, input))
   const added = callsOf(layout, input).filter(({ id }) => !results.has(id))
@@ -144,7 +144,7 @@ const limitNewResults = (layout: Layout, input: PromptInput) => {
     results.set(id, Math.max(MIN_RESULT_TOKENS, left / (added.length + 1.5)))
 }
 
-const callsOf = ({ contexts }: Layout, { before, now }: PromptInput) =>
+const callsOf = ({ contexts }: PromptLayout, { before, now }: PromptInput) =>
   [...before, now]
     .filter(({ turn }) => contexts.has(turn.id))
     .flatMap(({ steps }) => steps.filter(({ kind }) => kind === 'call'))
@@ -157,13 +157,13 @@ const cutLayout = (
   head: Head,
   input: PromptInput,
   isLocal: boolean,
-  results: Layout['results'] | undefined,
-): Layout => {
+  results: PromptLayout['results'] | undefined,
+): PromptLayout => {
   const { before, now, outlines } = input
   const last = before.at(-1)
   const whole =
     last && keepsResults(last) && now.steps.every(({ round }) => round === 0) ? [last, now] : [now]
-  const layout: Layout = {
+  const layout: PromptLayout = {
     head,
     from: whole[0]!.turn.id,
     shortTokens: 0,
@@ -205,7 +205,7 @@ const keepsResults = ({ turn, steps }: TurnWithSteps): boolean =>
   steps.some((s) => s.kind === 'call' && s.state === 'done')
 
 /** For a follow-up question: only what the prompt does not say yet. */
-const contextOf = ({ head, contexts }: Layout, input: PromptInput): Context => {
+const contextOf = ({ head, contexts }: PromptLayout, input: PromptInput): Context => {
   const { cluster, memory, tools, before, timeZone } = input
   const given = [head, ...before.map(({ turn }) => contexts.get(turn.id))]
   const ids = new Set(given.flatMap((context) => context?.entries ?? []).map(({ id }) => id))
@@ -226,7 +226,7 @@ const contextOf = ({ head, contexts }: Layout, input: PromptInput): Context => {
   return { text: lines.filter(Boolean).join('\n').trim(), entries }
 }
 
-const turnsOf = (layout: Layout, { before, now }: PromptInput): Message[] =>
+const turnsOf = (layout: PromptLayout, { before, now }: PromptInput): ModelMessage[] =>
   [...before.filter(({ turn }) => turn.id >= layout.from), now].flatMap((one) => {
     const context = layout.contexts.get(one.turn.id)
     return context
@@ -234,7 +234,7 @@ const turnsOf = (layout: Layout, { before, now }: PromptInput): Message[] =>
       : shortTurn(one, layout.shortTokens)
   })
 
-const withContext = ({ text }: Context, messages: Message[]): Message[] =>
+const withContext = ({ text }: Context, messages: ModelMessage[]): ModelMessage[] =>
   messages.map((message, i) =>
     i === 0 && text && message.role === 'user'
       ? { ...message, text: `<moment>\n${text}\n</moment>\n\n${message.text}` }

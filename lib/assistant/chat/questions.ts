@@ -5,13 +5,13 @@ import type { Requester } from '../../base/requester.ts'
 import type { Accounts } from '../../safety/accounts/accounts.ts'
 import type { Safety } from '../../safety/safety.ts'
 import { taintContextOf } from '../../tools/policy-input.ts'
-import type { Owner, Question } from './chat.ts'
+import type { ConversationOwner, TurnRequest } from './chat.ts'
 import {
+  type ChatExchange,
   type ChatStore,
   type Conversation,
-  type Exchange,
+  type ConversationOrigin,
   MAX_HISTORY,
-  type Origin,
   type Turn,
 } from './store.ts'
 import { isPasted, titleOf } from './text.ts'
@@ -22,7 +22,7 @@ type Options = { store: ChatStore; taintStore: Pick<Safety['taint'], 'taint' | '
 
 export const createQuestions = ({ store, taintStore }: Options) => {
   /** Throws `not-found` if the conversation does not exist or belongs to someone else. */
-  const ownConversation = (id: number, caller: Owner): Conversation => {
+  const ownConversation = (id: number, caller: ConversationOwner): Conversation => {
     const found = store.conversation(id)
     if (found?.owner === ownerOf(caller)) return found
     throw new AppError('not-found', 'This conversation does not exist.', {
@@ -36,8 +36,8 @@ export const createQuestions = ({ store, taintStore }: Options) => {
   const conversationFor = (
     question: string,
     caller: Requester,
-    origin: Origin,
-    history: readonly Exchange[],
+    origin: ConversationOrigin,
+    history: readonly ChatExchange[],
   ): Conversation => {
     const owner = ownerOf(caller)
     // Answers count too: one token can serve several people, and many begin with the same question.
@@ -60,7 +60,7 @@ export const createQuestions = ({ store, taintStore }: Options) => {
   }
 
   /** Stores the question and applies the taint of its token, its text and its source. */
-  const createTurn = (given: Question, question: string): Turn => {
+  const createTurn = (given: TurnRequest, question: string): Turn => {
     const { conversation: conversationId, caller, origin, history = [], tainted } = given
     const { id } =
       conversationId === undefined
@@ -83,12 +83,12 @@ export const createQuestions = ({ store, taintStore }: Options) => {
 }
 
 /** Clients see tool calls and notes around the answer, so it only has to occur in what they send. */
-const isSameExchange = (known: Exchange, sent: Exchange): boolean =>
+const isSameExchange = (known: ChatExchange, sent: ChatExchange): boolean =>
   known.question.trim() === sent.question.trim() &&
   (known.answer.trim() ? sent.answer.includes(known.answer.trim()) : !sent.answer.trim())
 
 /** A person's conversations are available on all devices; those of a token belong to the token. */
-export const ownerOf = ({ kind, name, token }: Owner) =>
+export const ownerOf = ({ kind, name, token }: ConversationOwner) =>
   kind === 'person' ? `person/${name}` : `machine/${token?.id ?? name}`
 
 /** The name under which a model acts for a person. */

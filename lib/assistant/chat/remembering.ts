@@ -2,10 +2,10 @@
 import type { Memory } from '../memory/memory.ts'
 import { usefulWords } from '../memory/recall.ts'
 import { hasEvidence } from './evidence.ts'
-import type { Conversation, Step, Turn } from './store.ts'
+import type { ChatStep, Conversation, Turn } from './store.ts'
 
 export type MemoryOfChat = Pick<Memory, 'keepConversation' | 'keepOutcome' | 'forgottenUntil'>
-type FullTurn = Turn & { steps: Step[] }
+type FullTurn = Turn & { steps: ChatStep[] }
 
 const MAX_QUESTION = 300
 const MAX_ANSWER = 600
@@ -33,7 +33,7 @@ export const keepInMemory = (
 const MEASUREMENT = /\b\d[\d.,]{0,12}\s?(%|°C|[KMGT]i?B\b)/g
 
 /** Without measurements, which a model would later repeat as current. */
-const lastAnswer = (steps: Step[]): string =>
+const lastAnswer = (steps: ChatStep[]): string =>
   (steps.findLast((step) => step.kind === 'say')?.text ?? '')
     .slice(0, MAX_ANSWER)
     .replace(MEASUREMENT, '… $1')
@@ -60,7 +60,7 @@ const ASKS_FOR_CAUSE =
 /** A later action is probably about something else. */
 const MAX_TURNS_TO_CURE = 3
 
-const isCure = ({ action, state, tool }: Step) =>
+const isCure = ({ action, state, tool }: ChatStep) =>
   action !== undefined && state === 'done' && tool !== 'remember' && tool !== 'forget'
 
 /** A question for a cause, what the model found, and the verified action of the last turn. */

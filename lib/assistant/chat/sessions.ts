@@ -4,7 +4,7 @@ import type { Db } from '../../base/db/db.ts'
 import { AppError } from '../../base/errors.ts'
 
 /** What happened in a conversation since its last summary. Times in ms since 1970. */
-export type Session = {
+export type ChatSession = {
   conversation: number
   title: string
   owner: string
@@ -17,7 +17,7 @@ export type Session = {
   through: number
 }
 
-export type Sessions = ReturnType<typeof createSessions>
+export type ChatSessions = ReturnType<typeof createSessions>
 
 const IDLE_MS = minutes(30)
 /** So many actions are worth a summary as soon as the answer has ended. */
@@ -31,7 +31,7 @@ const REQUEST =
 /** Whether the whole message asks for the summary by mail. */
 export const asksForSummary = (message: string): boolean => REQUEST.test(message.trim())
 
-type Row = Omit<Session, 'actions'> & { lastQuestion: string; origin: string }
+type Row = Omit<ChatSession, 'actions'> & { lastQuestion: string; origin: string }
 
 /** Turns that a summary has not covered. A turn that waits for an approval is covered again later. */
 const ROWS = `
@@ -54,7 +54,11 @@ export const createSessions = ({ db, clock }: { db: Db; clock: Pick<Clock, 'now'
         { conversation },
       )
       .map(({ action }) => action)
-  const sessionOf = ({ lastQuestion, origin, ...row }: Row): Session & { isAsked: boolean } => ({
+  const sessionOf = ({
+    lastQuestion,
+    origin,
+    ...row
+  }: Row): ChatSession & { isAsked: boolean } => ({
     ...row,
     actions: actionsOf(row.conversation),
     // Other programs send texts that people did not type.
@@ -63,7 +67,7 @@ export const createSessions = ({ db, clock }: { db: Db; clock: Pick<Clock, 'now'
 
   return {
     /** Sessions that are to be summarised now. */
-    due(): Session[] {
+    due(): ChatSession[] {
       const now = clock.now()
       return db
         .all<Row>(
@@ -80,12 +84,12 @@ export const createSessions = ({ db, clock }: { db: Db; clock: Pick<Clock, 'now'
         )
     },
     /** What a summary on request contains. Throws `conflict` if nothing happened since the last one. */
-    since(conversation: number): Session {
+    since(conversation: number): ChatSession {
       const row = db.first<Row>(`${ROWS} and c.id = ? group by c.id`, [conversation])
       if (row) return sessionOf(row)
       throw new AppError('conflict', 'Nothing was said since the last summary.')
     },
-    markSent({ conversation, through }: Pick<Session, 'conversation' | 'through'>) {
+    markSent({ conversation, through }: Pick<ChatSession, 'conversation' | 'through'>) {
       db.run('insert or replace into session_summaries values (?, ?, ?)', [
         conversation,
         through,

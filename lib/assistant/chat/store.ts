@@ -9,7 +9,7 @@ import type { Extras } from './text.ts'
 export type Conversation = {
   id: number
   title: string
-  origin: Origin
+  origin: ConversationOrigin
   owner: string
   ownerKind: Requester['kind']
   /** Milliseconds since 1970. */
@@ -17,7 +17,7 @@ export type Conversation = {
   changedAt: number
 }
 /** Where the conversation takes place: page, command line, OpenAI client or Telegram. */
-export type Origin = 'web' | 'cli' | 'openai' | 'telegram'
+export type ConversationOrigin = 'web' | 'cli' | 'openai' | 'telegram'
 
 /** `waiting`: for an approval or for a long action. */
 export type TurnState = 'queued' | 'running' | 'waiting' | 'done' | 'failed' | 'stopped'
@@ -42,9 +42,9 @@ export type Turn = {
   endedAt?: number | undefined
 }
 
-export type StepState = 'pending' | 'running' | 'waiting' | 'done' | 'failed' | 'refused'
+export type ChatStepState = 'pending' | 'running' | 'waiting' | 'done' | 'failed' | 'refused'
 
-export type Step = {
+export type ChatStep = {
   id: number
   turn: number
   round: number
@@ -55,7 +55,7 @@ export type Step = {
   tool?: string | undefined
   /** The arguments as JSON, as the model wrote them. For text: see `extrasOf`. */
   args?: string | undefined
-  state: StepState
+  state: ChatStepState
   approval?: number | undefined
   action?: number | undefined
   took?: number | undefined
@@ -161,7 +161,7 @@ export const createChatStore = ({ db, clock }: { db: Db; clock: Pick<Clock, 'now
       }),
 
     /** Adds earlier turns that another program has sent. */
-    seed: (id: number, caller: Requester, history: readonly Exchange[]) =>
+    seed: (id: number, caller: Requester, history: readonly ChatExchange[]) =>
       void db.tx(() => {
         const now = clock.now()
         for (const { question, answer } of history) {
@@ -179,8 +179,8 @@ export const createChatStore = ({ db, clock }: { db: Db; clock: Pick<Clock, 'now
         }
       }),
     /** Questions with their last text, oldest first. */
-    exchanges: (id: number, before = Number.MAX_SAFE_INTEGER): Exchange[] =>
-      db.all<Exchange>(
+    exchanges: (id: number, before = Number.MAX_SAFE_INTEGER): ChatExchange[] =>
+      db.all<ChatExchange>(
         `select question, coalesce((select text from steps where turn = turns.id and kind = 'say'
              order by id desc limit 1), why, '') as answer
            from turns where conversation = ? and id < ? order by id`,
@@ -281,13 +281,13 @@ export const createChatStore = ({ db, clock }: { db: Db; clock: Pick<Clock, 'now
         }
         for (const call of calls) insert('call', '', call)
       }),
-    steps: (turnId: number): Step[] =>
+    steps: (turnId: number): ChatStep[] =>
       db
         .all<StepRow>('select * from steps where turn = ? order by id', [turnId])
         .map((one) => decodeStep(db, one)),
     step: (
       id: number,
-      change: Partial<Pick<Step, 'state' | 'text' | 'approval' | 'action' | 'took'>>,
+      change: Partial<Pick<ChatStep, 'state' | 'text' | 'approval' | 'action' | 'took'>>,
     ) =>
       void db.run(
         `update steps set state = coalesce(:state, state), text = coalesce(:text, text),
@@ -303,7 +303,7 @@ export const createChatStore = ({ db, clock }: { db: Db; clock: Pick<Clock, 'now
         },
       ),
     /** Whether this call opens a conversation of an OpenAI client, which has just had it run in another one. */
-    isResent: ({ id }: Step): boolean =>
+    isResent: ({ id }: ChatStep): boolean =>
       db.first(
         `select 1 from steps own
            join turns turn on turn.id = own.turn
@@ -317,7 +317,7 @@ export const createChatStore = ({ db, clock }: { db: Db; clock: Pick<Clock, 'now
         { id, since: clock.now() - RESENT_WITHIN_MS },
       ) !== undefined,
     /** Calls that wait for an approval or an action. */
-    waiting: (): Step[] =>
+    waiting: (): ChatStep[] =>
       db
         .all<StepRow>("select * from steps where state = 'waiting' order by id")
         .map((one) => decodeStep(db, one)),
@@ -335,7 +335,7 @@ export const MAX_HISTORY = 20
 const RESENT_WITHIN_MS = hours(1)
 
 /** A question and its answer, as another program sends them. */
-export type Exchange = { question: string; answer: string }
+export type ChatExchange = { question: string; answer: string }
 
 export type NewCall = { id: string; name: string; raw: string }
 
@@ -343,7 +343,7 @@ const decodeConversation = (row: ConversationRow | undefined): Conversation | un
   row && {
     id: row.id,
     title: row.title,
-    origin: row.origin as Origin,
+    origin: row.origin as ConversationOrigin,
     owner: row.owner,
     ownerKind: row.owner_kind as Requester['kind'],
     madeAt: row.made_at,
@@ -369,17 +369,17 @@ const decodeTurn = (row: TurnRow | undefined): Turn | undefined =>
 const unsealOf = (db: Db, { tool }: StepRow, text: string): string =>
   FILE_TOOLS.includes(tool ?? '') ? unseal(db, text) : text
 
-const decodeStep = (db: Db, row: StepRow): Step => ({
+const decodeStep = (db: Db, row: StepRow): ChatStep => ({
   id: row.id,
   turn: row.turn,
   round: row.round,
-  kind: row.kind as Step['kind'],
+  kind: row.kind as ChatStep['kind'],
   text: unsealOf(db, row, row.text),
   callId: row.call_id ?? undefined,
   tool: row.tool ?? undefined,
   // A model's provider takes only JSON as arguments.
   args: row.args === LOST_TEXT ? '{}' : ((row.args && unsealOf(db, row, row.args)) ?? undefined),
-  state: row.state as StepState,
+  state: row.state as ChatStepState,
   approval: row.approval ?? undefined,
   action: row.action ?? undefined,
   took: row.took ?? undefined,

@@ -2,9 +2,9 @@
 import { AppError } from '../../base/errors.ts'
 import { clean } from '../../base/log.ts'
 import { withoutSecrets } from '../../base/mask/mask.ts'
-import type { Evidence } from './evidence.ts'
+import type { TurnEvidence } from './evidence.ts'
 import { excerptOf } from './excerpt.ts'
-import type { Conversation, Step, Turn } from './store.ts'
+import type { ChatStep, Conversation, Turn } from './store.ts'
 
 /** Characters that are accepted, and that are kept without cutting. */
 const MAX_QUESTION = 6_000_000
@@ -60,21 +60,21 @@ export const wordsIn = (question: string): string =>
   withoutDocuments(question).replace(ASKS_MODEL, '')
 
 /** Returns the step that shows an incident above the words of a model. */
-export const findIncidentStep = (steps: readonly Step[]): Step | undefined =>
+export const findIncidentStep = (steps: readonly ChatStep[]): ChatStep | undefined =>
   steps.find((step) => extrasOf(step).incident)
 
 /** Stored as a JSON object. Earlier releases have also stored the bare list of offers. */
-export const extrasOf = ({ kind, args }: Pick<Step, 'kind' | 'args'>): Extras => {
+export const extrasOf = ({ kind, args }: Pick<ChatStep, 'kind' | 'args'>): Extras => {
   const stored = kind === 'say' && args ? (JSON.parse(args) as string[] | Extras) : []
   return Array.isArray(stored) ? { offers: stored } : stored
 }
 
-export const offersOf = (step: Pick<Step, 'kind' | 'args'>): string[] => [
+export const offersOf = (step: Pick<ChatStep, 'kind' | 'args'>): string[] => [
   ...(extrasOf(step).offers ?? []),
 ]
 
 /** The text of a step with its offers and page, for clients without buttons. */
-export const textWithOffers = (step: Pick<Step, 'kind' | 'text' | 'args'>): string => {
+export const textWithOffers = (step: Pick<ChatStep, 'kind' | 'text' | 'args'>): string => {
   const { page, links = [] } = extrasOf(step)
   const lines = [step.text, ...offersOf(step).map((offer) => `- ${offer}`)]
   lines.push(...links.map(({ text, href }) => `- ${text}: ${href}`))
@@ -106,7 +106,7 @@ export const ftsQuery = (words: string): string | undefined => {
 /** The whole conversation, for export. */
 export const markdownOf = (
   { title }: Conversation,
-  turns: (Turn & { steps: Step[]; evidence?: Evidence | undefined })[],
+  turns: (Turn & { steps: ChatStep[]; evidence?: TurnEvidence | undefined })[],
 ): string =>
   [
     `# ${title}`,

@@ -2,11 +2,11 @@
 import { clean } from '../../base/log.ts'
 import { withOutput } from '../../tools/outputs.ts'
 import { nearestTool, toolNamed } from '../../tools/registry.ts'
-import type { Result, ToolExecutor, ToolRequest } from '../../tools/types.ts'
+import type { ExecutorResult, ToolExecutor, ToolRequest } from '../../tools/types.ts'
 import { doubtReboot } from './doubt-reboot.ts'
 import { callForChat } from './in-telegram.ts'
 import { isSameCall, MAX_REPEATS } from './last-round.ts'
-import type { ChatStore, Step, Turn } from './store.ts'
+import type { ChatStep, ChatStore, Turn } from './store.ts'
 import { wordsIn } from './text.ts'
 import { SERVER_CLOSING, type TurnEvent } from './turn-events.ts'
 
@@ -15,7 +15,7 @@ const MAX_CALLS = 8
 const MAX_WAIT_MS = 60_000
 const MAX_RESULT = 12_000
 
-export type CallOptions = {
+export type ChatCallOptions = {
   store: ChatStore
   executor: Pick<ToolExecutor, 'call' | 'dryRun' | 'action'>
   /** A model has chosen the calls, and not the rules. */
@@ -28,13 +28,13 @@ export type CallOptions = {
 
 /** Runs one call, or stores why it was not run. Returns true if the turn must wait. */
 export const runCall = async (
-  options: CallOptions,
+  options: ChatCallOptions,
   turn: Turn,
-  call: Step,
+  call: ChatStep,
   stopped: AbortSignal,
 ): Promise<boolean> => {
   const { store, executor } = options
-  const close = (state: Step['state'], text: string, more: Partial<Step> = {}) => {
+  const close = (state: ChatStep['state'], text: string, more: Partial<ChatStep> = {}) => {
     store.step(call.id, { state, text: text.slice(0, MAX_RESULT), ...more })
     options.show(turn, { type: 'step' })
     return state === 'waiting'
@@ -70,21 +70,28 @@ export const runCall = async (
   const state = result.state === 'warnings' ? 'done' : result.state
   // The text of a reading quotes its output, but that of an action does not.
   const ran = action !== undefined && result.data ? executor.action(action, request) : undefined
-  return close(state as Step['state'], withOutput(resultText(result), ran ?? {}), { action, took })
+  return close(state as ChatStep['state'], withOutput(resultText(result), ran ?? {}), {
+    action,
+    took,
+  })
 }
 
 const UNASKED =
   'Not run: the message asks for no change. Answer in words; the person can give the order in a new message.'
 
 /** A small model takes "don't restart adguard" for an order. It may remember it, and ask to read a file. */
-const isUnasked = ({ asksForNoChange }: CallOptions, turn: Turn, { tool }: ToolRequest): boolean =>
+const isUnasked = (
+  { asksForNoChange }: ChatCallOptions,
+  turn: Turn,
+  { tool }: ToolRequest,
+): boolean =>
   toolNamed(tool)?.kind !== 'read' &&
   tool !== 'remember' &&
   tool !== 'guest_file_read' &&
   asksForNoChange?.(wordsIn(turn.question)) === true
 
 /** A command such as `df -h`. */
-const onlyReads = async ({ executor }: CallOptions, request: ToolRequest): Promise<boolean> =>
+const onlyReads = async ({ executor }: ChatCallOptions, request: ToolRequest): Promise<boolean> =>
   (await executor.dryRun(request).catch(() => undefined))?.verdict.tier === 'GREEN'
 
 /** The result of the work, or undefined once the signal is aborted. */
@@ -104,7 +111,7 @@ const unlessStopped = async <T>(work: Promise<T>, signal: AbortSignal): Promise<
 }
 
 /** Why a call is not run, for the model. Undefined if it can run. */
-const whyNot = (steps: Step[], call: Step): string | undefined => {
+const whyNot = (steps: ChatStep[], call: ChatStep): string | undefined => {
   const { tool = '', args = '' } = call
   const calls = steps.filter((s) => s.kind === 'call')
   const inRound = calls.filter((s) => s.round === call.round)
@@ -136,7 +143,7 @@ const isObject = (raw: string): boolean => {
  * The result for the model. It begins with the state, so that a failure cannot be read as a
  * success.
  */
-const resultText = ({ state, text, error }: Result): string => {
+const resultText = ({ state, text, error }: ExecutorResult): string => {
   const errors = error?.kind === 'invalid' ? argumentErrors(error.details) : ''
   // Models already have the description of the tool, so omit the hint to fetch it.
   const isForScripts = errors !== '' && error?.code === 'wrong-arguments'

@@ -11,7 +11,7 @@ import { withOutput } from '../../tools/outputs.ts'
 import { describeScript } from '../../tools/trials/script-result.ts'
 import type { ToolExecutor } from '../../tools/types.ts'
 import { chatNameOf } from './questions.ts'
-import type { Step, Turn } from './store.ts'
+import type { ChatStep, Turn } from './store.ts'
 
 type Options = {
   jobs?: Pick<Jobs, 'find' | 'saved'> | undefined
@@ -19,16 +19,16 @@ type Options = {
   safety: { approvals: Pick<Safety['approvals'], 'current' | 'markReported'> }
 }
 
-export type Outcome = Pick<Step, 'state' | 'text'> & Partial<Pick<Step, 'action'>>
+export type ChatStepOutcome = Pick<ChatStep, 'state' | 'text'> & Partial<Pick<ChatStep, 'action'>>
 
 /** Undefined if the call is still waiting. The outcome can taint the conversation that reads it. */
 export const outcomeOf = (
-  { tool, approval, action, text }: Step,
+  { tool, approval, action, text }: ChatStep,
   { caller, conversation, model }: Turn,
   { executor, jobs, safety: { approvals } }: Options,
-): Outcome | undefined => {
+): ChatStepOutcome | undefined => {
   const reader = { caller, context: `conversation/${conversation}` }
-  const readEnd = (id: number): Outcome | undefined => {
+  const readEnd = (id: number): ChatStepOutcome | undefined => {
     const found = executor.action(id, reader)
     const outcome = endOf(found)
     if (!outcome || !jobs || found?.job === undefined || model === 'rules') return outcome
@@ -43,9 +43,12 @@ export const outcomeOf = (
   return ended && { ...ended, text: ended.text || text }
 }
 
-const UNKNOWN_OUTCOME: Outcome = { state: 'failed', text: '[unknown] The outcome is unknown.' }
+const UNKNOWN_OUTCOME: ChatStepOutcome = {
+  state: 'failed',
+  text: '[unknown] The outcome is unknown.',
+}
 
-const endOf = (action: Action | undefined): Outcome | undefined => {
+const endOf = (action: Action | undefined): ChatStepOutcome | undefined => {
   if (!action) return UNKNOWN_OUTCOME
   if (action.state === 'running') return undefined
   const good = action.state === 'done' || action.state === 'warnings'
@@ -62,11 +65,11 @@ const endOf = (action: Action | undefined): Outcome | undefined => {
  * `isOwnScript`: an admin has approved the script for this conversation, so its output needs no consent to files.
  */
 const withEndOfChange = (
-  outcome: Outcome,
+  outcome: ChatStepOutcome,
   id: number,
   jobs: Pick<Jobs, 'find' | 'saved'>,
   isOwnScript: boolean,
-): Outcome | undefined => {
+): ChatStepOutcome | undefined => {
   const job = jobs.find(id)
   if (job?.kind !== 'change-revert') return outcome
   if (job.state === 'running') return undefined
@@ -82,7 +85,7 @@ const withEndOfChange = (
   }
 }
 
-const refusalOf = ({ state, endedBy, endedWhy }: Approval): Outcome => ({
+const refusalOf = ({ state, endedBy, endedWhy }: Approval): ChatStepOutcome => ({
   state: 'refused',
   text:
     state === 'denied'
@@ -103,10 +106,10 @@ const INTERRUPTED = {
  * failed.
  */
 export const recoverStep = (
-  { tool, at }: Step,
+  { tool, at }: ChatStep,
   { caller, model }: Turn,
   { executor }: Pick<Options, 'executor'>,
-): Partial<Step> => {
+): Partial<ChatStep> => {
   // An order runs in the name of the person who typed it.
   const isOwn = ({ who }: Action) =>
     who === caller.name || (model === 'rules' && chatNameOf(who) === caller.name)

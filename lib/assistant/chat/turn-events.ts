@@ -1,5 +1,5 @@
 /** What a running turn reports, and how it ends. */
-import type { Stop } from '../llm/types.ts'
+import type { ModelStopReason } from '../llm/types.ts'
 
 export type TurnEvent =
   | { type: 'status'; text: string }
@@ -7,10 +7,10 @@ export type TurnEvent =
   /** Discard the text of this round: another model starts over. */
   | { type: 'again' }
   /** `stop`: how the answer of the model ended, if the step is one. */
-  | { type: 'step'; stop?: Stop | undefined }
+  | { type: 'step'; stop?: ModelStopReason | undefined }
 
 /** `isUnanswered`: no model has given an answer. */
-export type Ending = {
+export type TurnEnding = {
   state: 'done' | 'failed' | 'stopped' | 'waiting'
   why?: string
   isUnanswered?: true

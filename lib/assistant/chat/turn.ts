@@ -7,18 +7,18 @@
 import { clean } from '../../base/log.ts'
 import { WAS_CUT } from '../llm/answer.ts'
 import type { Llm } from '../llm/llm.ts'
-import type { LlmRequest, Part, Stop, ToolCall } from '../llm/types.ts'
+import type { LlmRequest, ModelStopReason, ModelToolCall, StreamPart } from '../llm/types.ts'
 import { noteFor } from './answer-notes.ts'
 import { isLastRound } from './last-round.ts'
 import type { NewCall, Turn } from './store.ts'
-import { type CallOptions, runCall } from './tool-call.ts'
-import { type Ending, SERVER_CLOSING } from './turn-events.ts'
+import { type ChatCallOptions, runCall } from './tool-call.ts'
+import { SERVER_CLOSING, type TurnEnding } from './turn-events.ts'
 
 const MAX_ANSWER = 64 * 1024
 const NO_ANSWER =
   'The model kept calling tools and gave no answer. Ask a narrower question, or try a larger model.'
 
-export type TurnOptions = CallOptions & {
+export type TurnOptions = ChatCallOptions & {
   llm: Pick<Llm, 'stream' | 'status'>
   /** The request for the model, fitted to its context window. */
   request(turn: Turn): Promise<Omit<LlmRequest, 'signal'>>
@@ -29,7 +29,7 @@ export const runTurn = async (
   options: TurnOptions,
   turn: Turn,
   stopped: AbortSignal,
-): Promise<Ending> => {
+): Promise<TurnEnding> => {
   const { store } = options
   let isHandedOver = false
   for (;;) {
@@ -66,7 +66,7 @@ export const runTurn = async (
   }
 }
 
-export const halted = ({ reason }: AbortSignal): Ending => ({
+export const halted = ({ reason }: AbortSignal): TurnEnding => ({
   state: 'stopped',
   why: reason instanceof Error ? reason.message : 'You stopped me.',
 })
@@ -74,7 +74,7 @@ export const halted = ({ reason }: AbortSignal): Ending => ({
 type ModelAnswer = {
   text: string
   calls: NewCall[]
-  stop?: Stop
+  stop?: ModelStopReason
   /** The length limit has cut its last call off. */
   endsInCall?: boolean
   failed?: string
@@ -135,13 +135,13 @@ const askModel = async (
 }
 
 /** With the arguments as the provider has repaired them: `"303"` for a number is 303. */
-const callOf = ({ id, name, raw, args }: ToolCall): NewCall => ({
+const callOf = ({ id, name, raw, args }: ModelToolCall): NewCall => ({
   id,
   name,
   raw: args ? JSON.stringify(args) : raw,
 })
 
-const showPart = (options: TurnOptions, turn: Turn, part: Part) => {
+const showPart = (options: TurnOptions, turn: Turn, part: StreamPart) => {
   if (part.type === 'text') options.show(turn, { type: 'text', text: part.text })
   if (part.type === 'again') options.show(turn, { type: 'again' })
   if (part.type === 'waiting') options.show(turn, { type: 'status', text: part.message })

@@ -1,6 +1,6 @@
 import { minutes } from '../../base/clock.ts'
 import type { ChatOptions } from './chat.ts'
-import type { ChatStore, Step } from './store.ts'
+import type { ChatStep, ChatStore } from './store.ts'
 
 /** Approvals that expire send no event, so waiting turns are also checked on a timer. */
 const CHECK_INTERVAL_MS = minutes(5)
@@ -13,7 +13,7 @@ export const watchWaitingSteps = (
     bus,
     safety: { approvals },
   }: Pick<ChatOptions, 'clock' | 'bus' | 'safety'> & { store: ChatStore },
-  resumeAfter: (step: Step) => void,
+  resumeAfter: (step: ChatStep) => void,
 ) => {
   const check = () => {
     for (const step of store.waiting()) resumeAfter(step)

@@ -9,10 +9,10 @@ import { findBlamedFile } from '../../incidents/diagnosis/suspects/blamed-file.t
 import { failedServiceOf } from '../../incidents/problems/failed-service.ts'
 import type { Problem } from '../../incidents/problems/problems.ts'
 import { quoteError, readServiceError } from '../../incidents/service-log.ts'
-import type { Diagnosis } from './diagnosis.ts'
+import type { InvestigationDiagnosis } from './diagnosis.ts'
 
 /** `outcome`: how its job has ended, and what the service has logged with it. */
-export type FailedTry = { diagnosis: Diagnosis; job: number; outcome: string }
+export type FailedTry = { diagnosis: InvestigationDiagnosis; job: number; outcome: string }
 
 export type FailedService = {
   site: SiteId
@@ -25,7 +25,7 @@ export type FailedService = {
   isFileBlamed: boolean
 }
 
-export type Briefing = {
+export type InvestigationBriefing = {
   incident: number
   site: SiteId
   /** Repairs have failed, so the paid model is asked first. */

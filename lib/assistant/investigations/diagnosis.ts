@@ -2,7 +2,7 @@
 import { someOf } from '../../base/format.ts'
 import type { SiteId } from '../../base/sites.ts'
 import type { ToolStep } from '../../incidents/repairs/plan.ts'
-import type { Script } from '../../jobs/trials/script/types.ts'
+import type { TrialScript } from '../../jobs/trials/script/types.ts'
 import type { Edit } from '../../jobs/trials/types.ts'
 
 export const READ_FILE = 'guest_file_read'
@@ -10,7 +10,7 @@ export const EDIT_FILE = 'guest_file_edit'
 export const RUN_SCRIPT = 'guest_script'
 
 /** A call of a read-only tool and its result, as Jarvis recorded them. Numbers start at 1. */
-export type Reading = ToolStep & { number: number; text: string }
+export type ToolReading = ToolStep & { number: number; text: string }
 
 /** A button of the incident. `step` is the argument of `incident_repair`. */
 export type OfferedStep = { step: string; text: string }
@@ -22,23 +22,23 @@ export type ProposedEdit = {
   edits: Edit[]
 }
 
-export type ProposedScript = Script & { site: SiteId; vmid: number }
+export type ProposedScript = TrialScript & { site: SiteId; vmid: number }
 
 /** At most one of these is filled, and it runs only when a person starts it. */
-export type Proposal = {
+export type RepairProposal = {
   plan: ToolStep[]
   step?: OfferedStep | undefined
   edit?: ProposedEdit | undefined
   cure?: ProposedScript | undefined
 }
 
-export type Diagnosis = Proposal & {
+export type InvestigationDiagnosis = RepairProposal & {
   /** The words of the model: untrusted. */
   text: string
   /** The line of a reading that it rests on, as Jarvis has read that line. */
   line?: string | undefined
   /** The readings that it names. */
-  evidence: Reading[]
+  evidence: ToolReading[]
   model: string
   hasReadFiles?: boolean | undefined
   /** No model was asked: the same script has ended the same error at this time (ms). */
@@ -63,7 +63,7 @@ export const toScriptCall = ({ site, ...args }: ProposedScript): ToolStep => ({
 })
 
 /** Quotes neither a file nor the model. Returns undefined if nothing is proposed. */
-export const nameProposal = ({ edit, cure, step, plan }: Proposal): string | undefined => {
+export const nameProposal = ({ edit, cure, step, plan }: RepairProposal): string | undefined => {
   if (cure) return 'a script'
   if (edit) return `an edit of ${someOf([...new Set(edit.edits.map(({ path }) => path))])}`
   if (step) return `the step "${step.text}"`
@@ -71,7 +71,7 @@ export const nameProposal = ({ edit, cure, step, plan }: Proposal): string | und
 }
 
 /** A model that has read a file can quote it anywhere, also in the arguments of a call. A script is always for admins. */
-export const withoutFiles = (diagnosis: Diagnosis): Diagnosis => {
+export const withoutFiles = (diagnosis: InvestigationDiagnosis): InvestigationDiagnosis => {
   const { hasReadFiles, model, step } = diagnosis
   if (!hasReadFiles) return { ...diagnosis, cure: undefined }
   const text = `It proposes ${nameProposal(diagnosis) ?? 'no change'}. Its reasons may quote a file, so only admins see them, on the incident.`

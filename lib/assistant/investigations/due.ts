@@ -15,7 +15,7 @@ import { listFailedTries, listJobs, MOST_TRIES, toInvestigation } from './histor
 import { INVESTIGATION } from './kind.ts'
 import { hasPermission } from './permission.ts'
 import { recallFix } from './recall.ts'
-import { inputOf, type Options } from './types.ts'
+import { type InvestigationContext, inputOf } from './types.ts'
 
 /** What ends by itself within this time is not worth a model. */
 const SETTLE_MS = minutes(2)
@@ -26,14 +26,14 @@ const OTHERS_PER_DAY = 5
 const NOT_INVESTIGATED =
   /^(?:cluster|jarvis|job|updates|firewall|ssh)\.|^samba\.open$|^backup\.no-job$|^guest\.(?:no-backup|old-backup|stopped)$/
 
-export const isHard = (options: Options, incident: number): boolean =>
+export const isHard = (options: InvestigationContext, incident: number): boolean =>
   options.incidents.find(incident)?.state === 'escalated' ||
   options.runbooks.jobOf(incident)?.state === 'failed' ||
   listFailedTries(options, incident).length > 0
 
 /** An outage is left to its repairs first. */
 const hasLasted = (
-  { incidents, runbooks, jobs, clock }: Options,
+  { incidents, runbooks, jobs, clock }: InvestigationContext,
   problem: PresentProblem,
 ): boolean => {
   const { openedAt = Infinity, state } = incidents.find(problem.incident) ?? {}
@@ -43,7 +43,7 @@ const hasLasted = (
   return state === 'escalated' || clock.now() - openedAt >= SETTLE_MS
 }
 
-const isWorthAnother = (options: Options, last: Job): boolean => {
+const isWorthAnother = (options: InvestigationContext, last: Job): boolean => {
   const { incident, isHard: wasHard, isFromMemory } = inputOf(last)
   // The model may have been down together with the service.
   if (last.state === 'failed')
@@ -54,13 +54,13 @@ const isWorthAnother = (options: Options, last: Job): boolean => {
   return isHard(options, incident) && options.fileConsent() !== undefined
 }
 
-const isOfInterest = ({ incidents }: Options, problem: PresentProblem): boolean =>
+const isOfInterest = ({ incidents }: InvestigationContext, problem: PresentProblem): boolean =>
   problem.severity !== 'info' &&
   !problem.isUncertain &&
   !NOT_INVESTIGATED.test(problem.kind) &&
   !incidents.isOnHold(problem)
 
-export const needsModel = (options: Options, problem: PresentProblem): boolean => {
+export const needsModel = (options: InvestigationContext, problem: PresentProblem): boolean => {
   const incident = options.incidents.find(problem.incident)
   if (!incident || !isOfInterest(options, problem)) return false
   const [last] = listJobs(options, incident.id)
@@ -71,7 +71,7 @@ export const needsModel = (options: Options, problem: PresentProblem): boolean =
 }
 
 /** It costs nothing, so it waits only for the repair that runs. */
-export const hasKnownFix = (options: Options, problem: PresentProblem): boolean =>
+export const hasKnownFix = (options: InvestigationContext, problem: PresentProblem): boolean =>
   isServiceOutage(problem) &&
   isOfInterest(options, problem) &&
   listJobs(options, problem.incident).length === 0 &&
@@ -80,7 +80,7 @@ export const hasKnownFix = (options: Options, problem: PresentProblem): boolean 
 
 /** Returns a sentence if a count keeps the model from this problem. */
 export const whyCounted = (
-  { jobs, clock, perDay }: Options,
+  { jobs, clock, perDay }: InvestigationContext,
   problem: PresentProblem,
 ): string | undefined => {
   if (perDay === undefined && isOutage(problem)) return undefined
@@ -96,7 +96,7 @@ export const whyCounted = (
 }
 
 /** A person who has undone a repair wants no model to make it again. */
-const wasUndone = ({ jobs, clock }: Options, guest: string): boolean =>
+const wasUndone = ({ jobs, clock }: InvestigationContext, guest: string): boolean =>
   jobs
     .latestOn('change-revert', guest)
     .some(
@@ -107,7 +107,7 @@ const wasUndone = ({ jobs, clock }: Options, guest: string): boolean =>
 
 /** Returns the service that a model may fix now under the permission of its guest. An outage may come back as a new incident. */
 export const findPermitted = (
-  options: Options,
+  options: InvestigationContext,
   problem: PresentProblem,
 ): FailedService | undefined => {
   const { jobs, clock, incidents } = options

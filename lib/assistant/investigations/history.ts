@@ -11,28 +11,31 @@ import {
 } from '../../jobs/trials/script/record.ts'
 import { listFileChanges } from '../../jobs/trials/script/words.ts'
 import type { FailedTry } from './briefing.ts'
-import { type Diagnosis, nameProposal } from './diagnosis.ts'
+import { type InvestigationDiagnosis, nameProposal } from './diagnosis.ts'
 import { INVESTIGATION } from './kind.ts'
 import { listTries } from './tries.ts'
-import { type Investigation, inputOf, type Options, STEP, targetOf } from './types.ts'
+import { type Investigation, type InvestigationContext, inputOf, STEP, targetOf } from './types.ts'
 
 /** After so many proposals that have not helped, only a person starts another investigation. */
 export const MOST_TRIES = 3
 
 /** The newest comes first. */
-export const listJobs = ({ jobs }: Options, incident: number): readonly Job[] =>
+export const listJobs = ({ jobs }: InvestigationContext, incident: number): readonly Job[] =>
   jobs.latestOn(INVESTIGATION, targetOf(incident))
 
-export const toInvestigation = (options: Options, job: Job): Investigation => {
+export const toInvestigation = (options: InvestigationContext, job: Job): Investigation => {
   const { incident, mandate } = inputOf(job)
   if (job.state !== 'done') return { job, mandate }
-  const diagnosis = options.jobs.saved(job.id, STEP) as Diagnosis
+  const diagnosis = options.jobs.saved(job.id, STEP) as InvestigationDiagnosis
   const tried = listTries(options, incident, diagnosis).find(({ id }) => id > job.id)
   return { job, mandate, diagnosis, proposal: nameProposal(diagnosis), tried }
 }
 
 /** Lists the scripts that have run under the mandate of this job, the oldest first. */
-export const listScripts = ({ jobs }: Pick<Options, 'jobs'>, job: Job): ScriptReport[] => {
+export const listScripts = (
+  { jobs }: Pick<InvestigationContext, 'jobs'>,
+  job: Job,
+): ScriptReport[] => {
   const { mandate } = inputOf(job)
   if (!mandate) return []
   const target = guestKey(mandate.site, mandate.vmid)
@@ -44,7 +47,7 @@ export const listScripts = ({ jobs }: Pick<Options, 'jobs'>, job: Job): ScriptRe
 
 /** Tells a model how a trial has ended. `showsOutput`: it may see what a script has printed, which can be any file. */
 export const describeOutcome = (
-  { jobs }: Pick<Options, 'jobs'>,
+  { jobs }: Pick<InvestigationContext, 'jobs'>,
   job: Job,
   showsOutput: boolean,
 ): string => {
@@ -59,7 +62,7 @@ export const describeOutcome = (
 }
 
 /** Lists the last ones, the newest first. */
-export const listFailedTries = (options: Options, incident: number): FailedTry[] => {
+export const listFailedTries = (options: InvestigationContext, incident: number): FailedTry[] => {
   const showsOutput = options.fileConsent()?.isGiven !== false
   return listJobs(options, incident)
     .flatMap((job) => {

@@ -5,31 +5,37 @@ import { scriptShape } from '../../tools/trials/script.ts'
 import { WAS_CUT } from '../llm/answer.ts'
 import type { Llm } from '../llm/llm.ts'
 import type { RoutingRequest } from '../llm/router.ts'
-import type { Failure, LlmRequest, Stop, ToolCall } from '../llm/types.ts'
+import type { LlmRequest, ModelFailure, ModelStopReason, ModelToolCall } from '../llm/types.ts'
 import {
-  type Diagnosis,
+  type InvestigationDiagnosis,
   isFile,
-  type Proposal,
   type ProposedScript,
+  type RepairProposal,
   RUN_SCRIPT,
   toEditCall,
   toScriptCall,
 } from './diagnosis.ts'
-import { buildPrompt, type Progress, REPORT, type Round } from './prompts.ts'
-import { type Context, openReadings, type Readings, toRequest } from './readings.ts'
+import { buildPrompt, type InvestigationProgress, REPORT, type Round } from './prompts.ts'
+import { type Context, type InvestigationReadings, openReadings, toRequest } from './readings.ts'
 import { parseFinding, parseProposal, placeScript } from './report.ts'
 import { areSameEdits } from './tries.ts'
 
-export type Inquiry = {
+export type ModelInquiry = {
   llm: Pick<Llm, 'stream'>
   routing: RoutingRequest
   window: number
   mayReadFiles(): boolean
   /** Gets each valid diagnosis before its proposal is checked, because it is worth keeping without one. */
-  onFinding(diagnosis: Diagnosis): void
+  onFinding(diagnosis: InvestigationDiagnosis): void
 }
 
-type Answer = { text: string; calls: ToolCall[]; model: string; stop?: Stop; failure?: Failure }
+type Answer = {
+  text: string
+  calls: ModelToolCall[]
+  model: string
+  stop?: ModelStopReason
+  failure?: ModelFailure
+}
 
 const MAX_ROUNDS = 10
 const MAX_ROUNDS_UNDER_MANDATE = 30
@@ -38,7 +44,7 @@ const LONGEST_ERROR = 400
 /** So much of the window is used after the server has found a request too long. */
 const SHRINK = 0.7
 
-const ask = async ({ llm }: Inquiry, request: LlmRequest): Promise<Answer> => {
+const ask = async ({ llm }: ModelInquiry, request: LlmRequest): Promise<Answer> => {
   let answer: Answer = { text: '', calls: [], model: '' }
   for await (const part of llm.stream(request)) {
     if (part.type === 'chosen') answer = { text: '', calls: [], model: part.choice.model }
@@ -52,7 +58,7 @@ const ask = async ({ llm }: Inquiry, request: LlmRequest): Promise<Answer> => {
 }
 
 /** A server that ignores the schema may put words around the JSON. */
-const toReportCall = ({ text, isCut }: Round, { all }: Readings): ToolCall => {
+const toReportCall = ({ text, isCut }: Round, { all }: InvestigationReadings): ModelToolCall => {
   const raw = text.slice(text.indexOf('{'), text.lastIndexOf('}') + 1)
   const call = { id: REPORT, name: REPORT, raw }
   try {
@@ -65,9 +71,9 @@ const toReportCall = ({ text, isCut }: Round, { all }: Readings): ToolCall => {
 /** A dry run tells the model of a wrong passage before anybody is asked. */
 const checkProposal = async (
   args: unknown,
-  { all, steps }: Readings,
+  { all, steps }: InvestigationReadings,
   context: Context,
-): Promise<Proposal> => {
+): Promise<RepairProposal> => {
   const { site, service, tries, tools } = context
   const proposal = parseProposal(args, all, steps, site, service)
   const { edit, cure } = proposal
@@ -97,9 +103,9 @@ const parseScript = (args: unknown, { site, service }: Context): ProposedScript 
 const tryScript = async (
   cure: ProposedScript,
   model: string,
-  readings: Readings,
+  readings: InvestigationReadings,
   { work }: Context,
-): Promise<Diagnosis | number> => {
+): Promise<InvestigationDiagnosis | number> => {
   const { hasWorked, text } = await work!.runScript(cure)
   if (hasWorked)
     return { text: cure.purpose, model, cure, plan: [], evidence: [], hasReadFiles: true }
@@ -108,10 +114,14 @@ const tryScript = async (
 
 /** Returns the diagnosis that ends the inquiry, or the number of a reading. Throws what the model is to be told. */
 const answerCall = async (
-  { name, args = {}, isCut }: ToolCall,
+  { name, args = {}, isCut }: ModelToolCall,
   model: string,
-  { inquiry, readings, context }: { inquiry: Inquiry; readings: Readings; context: Context },
-): Promise<Diagnosis | number> => {
+  {
+    inquiry,
+    readings,
+    context,
+  }: { inquiry: ModelInquiry; readings: InvestigationReadings; context: Context },
+): Promise<InvestigationDiagnosis | number> => {
   const { work } = context
   if (isCut) throw new AppError('invalid', WAS_CUT)
   if (name === RUN_SCRIPT && work)
@@ -128,11 +138,14 @@ const answerCall = async (
 }
 
 /** Throws `failed` if the model does not answer, declines, or gives no valid report in time, and `halted` if its mandate ends. */
-export const inquire = async (inquiry: Inquiry, context: Context): Promise<Diagnosis> => {
+export const inquire = async (
+  inquiry: ModelInquiry,
+  context: Context,
+): Promise<InvestigationDiagnosis> => {
   const { work, job } = context
   const mostRounds = work ? MAX_ROUNDS_UNDER_MANDATE : MAX_ROUNDS
   const readings = await openReadings(context, inquiry.mayReadFiles())
-  const progress: Progress = { readings, rounds: [], refusals: [] }
+  const progress: InvestigationProgress = { readings, rounds: [], refusals: [] }
   let { window } = inquiry
   for (let count = 1; count <= mostRounds && progress.refusals.length < MAX_REFUSALS; count++) {
     if (readings.all.some(isFile) && !inquiry.mayReadFiles())

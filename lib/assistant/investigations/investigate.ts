@@ -3,7 +3,7 @@ import { AppError, toAppError } from '../../base/errors.ts'
 import type { FileConsent } from '../llm/file-consent.ts'
 import type { Llm } from '../llm/llm.ts'
 import { type RoutingRequest, sideOf } from '../llm/router.ts'
-import { type Diagnosis, nameProposal } from './diagnosis.ts'
+import { type InvestigationDiagnosis, nameProposal } from './diagnosis.ts'
 import { inquire } from './inquiry.ts'
 import type { Context } from './readings.ts'
 
@@ -19,12 +19,12 @@ const ASSUMED_WINDOW = { local: 4096, paid: 32_000 }
 export const investigate = async (
   { llm, fileConsent }: InvestigateOptions,
   context: Context,
-): Promise<Diagnosis> => {
+): Promise<InvestigationDiagnosis> => {
   const { isHard, service, signal, log, work } = context
   const connected = llm.status().providers.map(({ provider }) => sideOf(provider))
   const usual = isHard ? (['paid', 'local'] as const) : (['local', 'paid'] as const)
   const order = work ? [work.side] : usual
-  const findings: { local?: Diagnosis; paid?: Diagnosis } = {}
+  const findings: { local?: InvestigationDiagnosis; paid?: InvestigationDiagnosis } = {}
   const failures = new Set<string>()
   for (const [index, only] of order.filter((side) => connected.includes(side)).entries()) {
     const weight = isHard || service || index > 0 ? 'complex' : 'routine'
@@ -44,7 +44,7 @@ export const investigate = async (
     const window = choice.window ?? ASSUMED_WINDOW[only]
     const mayReadFiles = (): boolean =>
       work !== undefined || only === 'local' || fileConsent()?.isGiven === true
-    const onFinding = (finding: Diagnosis): void => {
+    const onFinding = (finding: InvestigationDiagnosis): void => {
       findings[only] = finding
     }
     try {

@@ -26,7 +26,7 @@ import { findOpenMandate, findProblem, toCaller, whyNoMandate } from './mandate.
 import { checkFitness, type Fitness } from './permission.ts'
 import { measureReach } from './reach.ts'
 import { noteScript } from './recall.ts'
-import { type Input, type Investigation, inputOf, type Options } from './types.ts'
+import { type Input, type Investigation, type InvestigationContext, inputOf } from './types.ts'
 
 export type { Investigation }
 
@@ -59,7 +59,7 @@ const LOOK_EVERY_MS = seconds(15)
 const REFUSED_MS = minutes(5)
 const MEASURE_EVERY_MS = minutes(5)
 
-export const createInvestigations = (options: Options): Investigations => {
+export const createInvestigations = (options: InvestigationContext): Investigations => {
   const { jobs, incidents, runbooks, clock, perDay } = options
   const kind = defineInvestigation(options)
   jobs.register(kind)

@@ -9,20 +9,30 @@ import { siteOfKey } from '../../base/sites.ts'
 import { findHarmful } from '../../jobs/trials/script/record.ts'
 import { defineJob, type JobKind, type StepContext } from '../../jobs/types.ts'
 import { RUNBOOK_CALLER } from '../runbooks/tool-step.ts'
-import { type Briefing, type FailedTry, findFailedService } from './briefing.ts'
-import { type Diagnosis, nameProposal } from './diagnosis.ts'
+import { type FailedTry, findFailedService, type InvestigationBriefing } from './briefing.ts'
+import { type InvestigationDiagnosis, nameProposal } from './diagnosis.ts'
 import { describeOutcome, listFailedTries, listScripts, toInvestigation } from './history.ts'
 import { INVESTIGATION } from './kind.ts'
 import { findProblem, openWork } from './mandate.ts'
 import { recallFix } from './recall.ts'
-import { type Input, inputOf, type Mandate, type Options, STEP, targetOf } from './types.ts'
+import {
+  type Input,
+  type InvestigationContext,
+  inputOf,
+  type Mandate,
+  STEP,
+  targetOf,
+} from './types.ts'
 
 /** After a restart, Jarvis must see the outage again before it can describe it. */
 const SEES_AGAIN_MS = minutes(2)
 /** A local model without a graphics card takes minutes for each answer, and the last script of a mandate is judged to its end. */
 const LONGEST_MS = minutes(60)
 
-const brief = (options: Options, { incident, isHard = false }: Input): Briefing => {
+const brief = (
+  options: InvestigationContext,
+  { incident, isHard = false }: Input,
+): InvestigationBriefing => {
   const problem = findProblem(options, incident)
   const service = problem && findFailedService(options.sites, problem)
   return {
@@ -36,21 +46,21 @@ const brief = (options: Options, { incident, isHard = false }: Input): Briefing 
 }
 
 const askModel = async (
-  options: Options,
+  options: InvestigationContext,
   step: StepContext<Input>,
-  briefing: Briefing,
+  briefing: InvestigationBriefing,
   work?: ReturnType<typeof openWork>,
-): Promise<Diagnosis> => {
+): Promise<InvestigationDiagnosis> => {
   const { investigate } = await import('./investigate.ts')
   return investigate(options, { ...step, ...briefing, tools: options.tools, work })
 }
 
 /** It begins with a script that has worked before. After a restart, it goes on with what its scripts have shown. */
 const fixOutage = async (
-  options: Options,
+  options: InvestigationContext,
   step: StepContext<Input>,
   mandate: Mandate,
-): Promise<Diagnosis> => {
+): Promise<InvestigationDiagnosis> => {
   const work = openWork(options, step, mandate)
   const own = options.jobs.find(step.job)!
   const { site, vmid, fixer } = mandate
@@ -82,7 +92,10 @@ const ignoreRefusal = (error: unknown): undefined => {
   throw error
 }
 
-const diagnose = async (options: Options, step: StepContext<Input>): Promise<Diagnosis> => {
+const diagnose = async (
+  options: InvestigationContext,
+  step: StepContext<Input>,
+): Promise<InvestigationDiagnosis> => {
   const { mandate, isFromMemory } = step.input
   if (mandate) return fixOutage(options, step, mandate)
   if (step.attempt > 1) await sleep(options.clock, SEES_AGAIN_MS, step.signal)
@@ -93,7 +106,7 @@ const diagnose = async (options: Options, step: StepContext<Input>): Promise<Dia
   throw new AppError('conflict', 'The error is no longer the one that a script has ended before.')
 }
 
-const describeEnd = (job: Job, diagnosis: Diagnosis | undefined): string => {
+const describeEnd = (job: Job, diagnosis: InvestigationDiagnosis | undefined): string => {
   const { mandate } = inputOf(job)
   if (!diagnosis)
     return mandate
@@ -104,7 +117,11 @@ const describeEnd = (job: Job, diagnosis: Diagnosis | undefined): string => {
   return proposal ? `A model proposes ${proposal}.` : 'A model has written a diagnosis.'
 }
 
-const classifyEnd = (options: Options, job: Job, diagnosis: Diagnosis | undefined): ModelNews => {
+const classifyEnd = (
+  options: InvestigationContext,
+  job: Job,
+  diagnosis: InvestigationDiagnosis | undefined,
+): ModelNews => {
   if (!diagnosis) return 'gave-up'
   if (nameProposal(diagnosis)) return 'proposal'
   const hasFiles = Boolean(brief(options, inputOf(job)).service?.files.length)
@@ -112,7 +129,7 @@ const classifyEnd = (options: Options, job: Job, diagnosis: Diagnosis | undefine
   return hasFiles && isKeptFromFiles ? 'needs-files' : 'diagnosis'
 }
 
-const noteEnd = (options: Options, job: Job): void => {
+const noteEnd = (options: InvestigationContext, job: Job): void => {
   const { incidents, bus } = options
   const { incident, mandate } = inputOf(job)
   const { object: target, outage, endedAt } = incidents.find(incident) ?? {}
@@ -130,7 +147,7 @@ const noteEnd = (options: Options, job: Job): void => {
   bus.emit('incident.changed', { incident, target, text, hasProposal, ofModel })
 }
 
-export const defineInvestigation = (options: Options): JobKind<Input> =>
+export const defineInvestigation = (options: InvestigationContext): JobKind<Input> =>
   defineJob<Input>({
     kind: INVESTIGATION,
     target: ({ incident }) => targetOf(incident),
@@ -160,7 +177,7 @@ export const defineInvestigation = (options: Options): JobKind<Input> =>
 const RECENT = 20
 
 /** Notes go into alerts, so this one only says where the details are. */
-export const noteFix = (options: Options, ended: Job): void => {
+export const noteFix = (options: InvestigationContext, ended: Job): void => {
   const { jobs, incidents } = options
   if (ended.state !== 'done') return
   const found = jobs

@@ -1,16 +1,16 @@
 /** Remembers the scripts that have ended an outage, so that the same error needs no model. Jobs are kept for only 90 days. */
 import type { Db } from '../../base/db/db.ts'
 import { LOST_TEXT, parseSealed, sealJson } from '../../base/db/sealed-texts.ts'
-import type { Script } from '../../jobs/trials/script/types.ts'
+import type { TrialScript } from '../../jobs/trials/script/types.ts'
 
 /** `object` is the key of the guest. `error` has an id for each word that the service has logged. */
-export type Fault = { object: string; service: string; error: readonly string[] }
+export type KnownFault = { object: string; service: string; error: readonly string[] }
 
-export type KnownFix = { script: Script; at: number }
+export type KnownFix = { script: TrialScript; at: number }
 
 export type KnownFixes = {
-  add(fault: Fault, fix: KnownFix, job: number): void
-  find(fault: Fault): KnownFix | undefined
+  add(fault: KnownFault, fix: KnownFix, job: number): void
+  find(fault: KnownFault): KnownFix | undefined
   /** The owner has undone the script of this job. */
   forget(job: number): void
 }
@@ -27,7 +27,7 @@ const isSameError = (some: readonly string[], others: readonly string[]): boolea
     SHARED_WORDS * Math.max(some.length, others.length)
 
 export const createKnownFixes = (db: Db): KnownFixes => {
-  const list = ({ object, service, error }: Fault): Row[] =>
+  const list = ({ object, service, error }: KnownFault): Row[] =>
     db
       .all<Row>('select * from known_fixes where object = ? and service = ? order by id desc', [
         object,
@@ -53,7 +53,7 @@ export const createKnownFixes = (db: Db): KnownFixes => {
     },
     find(fault) {
       return list(fault)
-        .map(({ fix, at }) => ({ script: parseSealed<Script>(db, fix), at }))
+        .map(({ fix, at }) => ({ script: parseSealed<TrialScript>(db, fix), at }))
         .find(({ script }) => script.script !== LOST_TEXT)
     },
     forget: (job) => void db.run('delete from known_fixes where job = ?', [job]),

@@ -19,8 +19,8 @@ import { type ProposedScript, toScriptCall } from './diagnosis.ts'
 import { describeOutcome, listScripts } from './history.ts'
 import { INVESTIGATION } from './kind.ts'
 import { whyNotPermitted } from './permission.ts'
-import type { Ran, Work } from './readings.ts'
-import { type Input, inputOf, type Mandate, type Options } from './types.ts'
+import type { MandatedWork, TrialAnswer } from './readings.ts'
+import { type Input, type InvestigationContext, inputOf, type Mandate } from './types.ts'
 
 const MOST_SCRIPTS = 15
 const LOOK_EVERY_MS = 500
@@ -37,11 +37,13 @@ export const toCaller = (name: string, guest: string, asked: boolean, job?: numb
   mandate: { guest, job },
 })
 
-export const findProblem = ({ incidents }: Options, incident: number): PresentProblem | undefined =>
-  incidents.problems().find((one) => one.incident === incident)
+export const findProblem = (
+  { incidents }: InvestigationContext,
+  incident: number,
+): PresentProblem | undefined => incidents.problems().find((one) => one.incident === incident)
 
 const whyNotUnasked = async (
-  options: Options,
+  options: InvestigationContext,
   request: FixRequest,
 ): Promise<string | undefined> => {
   const { incidents, presence } = options
@@ -63,7 +65,10 @@ const whyNotUnasked = async (
 }
 
 /** This holds at the start and before each script. */
-const whyEnded = async (options: Options, request: FixRequest): Promise<string | undefined> => {
+const whyEnded = async (
+  options: InvestigationContext,
+  request: FixRequest,
+): Promise<string | undefined> => {
   const { incidents, jobs } = options
   const guest = guestKey(request.site, request.vmid)
   if (incidents.find(request.incident)?.endedAt !== undefined) return 'The outage is over.'
@@ -75,7 +80,7 @@ const whyEnded = async (options: Options, request: FixRequest): Promise<string |
 }
 
 export const findOpenMandate = (
-  jobs: Pick<Options['jobs'], 'latestOn'>,
+  jobs: Pick<InvestigationContext['jobs'], 'latestOn'>,
   guest: string,
 ): Job | undefined =>
   jobs
@@ -83,7 +88,7 @@ export const findOpenMandate = (
     .find((job) => job.state === 'running' && inputOf(job).mandate?.guest === guest)
 
 export const whyNoMandate = async (
-  options: Options,
+  options: InvestigationContext,
   request: FixRequest,
 ): Promise<string | undefined> => {
   const { incident, site, vmid } = request
@@ -99,10 +104,10 @@ export const whyNoMandate = async (
 const end = (why: string): AppError => new AppError('halted', why)
 
 export const openWork = (
-  options: Options,
+  options: InvestigationContext,
   step: StepContext<Input>,
   mandate: Mandate,
-): Work & { awaitScripts(): Promise<void> } => {
+): MandatedWork & { awaitScripts(): Promise<void> } => {
   const { jobs, clock, llm, tools } = options
   const { guest, fixer, isStanding, usd } = mandate
   const own = jobs.find(step.job)!
@@ -128,7 +133,7 @@ export const openWork = (
     }
   }
 
-  const runScript = async (script: ProposedScript): Promise<Ran> => {
+  const runScript = async (script: ProposedScript): Promise<TrialAnswer> => {
     requireTime()
     if (listScripts(options, own).length >= MOST_SCRIPTS)
       throw end(`${MOST_SCRIPTS} scripts have not ended the outage.`)

@@ -1,6 +1,6 @@
 /** The standing permission, with which a model fixes the outages of a guest unasked. It is proved anew before each script. */
 import { someOf } from '../../base/format.ts'
-import { type Identity, ownerOf } from '../../base/ownership.ts'
+import { type OwnershipFacts, ownerOf } from '../../base/ownership.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { SiteId } from '../../base/sites.ts'
 import { identityIn } from '../../cluster/guest-inventory.ts'
@@ -8,13 +8,13 @@ import { guestScript, runOn } from '../../cluster/machine.ts'
 import { disksIn } from '../../cluster/proxmox/guest-disks.ts'
 import type { GuestRef } from '../../cluster/proxmox/guests.ts'
 import { guestKey } from '../../jobs/steps/holds.ts'
-import { foreignDisksIn, readSettings, type Settings } from '../../jobs/steps/settings.ts'
+import { foreignDisksIn, type GuestSettings, readSettings } from '../../jobs/steps/settings.ts'
 import type { JobSite } from '../../jobs/steps/types.ts'
 import { chooseFixer } from '../llm/fixer.ts'
 import { type ReachSources, whyOutOfReach } from './reach.ts'
-import type { Options } from './types.ts'
+import type { InvestigationContext } from './types.ts'
 
-type Sources = ReachSources & Pick<Options, 'safety' | 'llm'>
+type Sources = ReachSources & Pick<InvestigationContext, 'safety' | 'llm'>
 
 /**
  * Reads only tables, because a share that does not answer would make any access hang. LXCFS is no share.
@@ -39,7 +39,7 @@ const isPassedIn = (key: string, value = ''): boolean => {
   return /^dev\d+$/.test(key) ? DISK.test(value) : /^(?:virtiofs\d+|lxc\.mount\.fstab)$/.test(key)
 }
 
-const listOutside = (settings: Settings, { vmid }: GuestRef): string[] => {
+const listOutside = (settings: GuestSettings, { vmid }: GuestRef): string[] => {
   const foreign = foreignDisksIn(settings, vmid)
   const disks = disksIn(settings).filter(
     ({ key, isCdrom, options }) => foreign.includes(key) && !isCdrom && !options.includes('ro=1'),
@@ -56,7 +56,7 @@ const whyShared = async (site: JobSite, ref: GuestRef): Promise<string | undefin
   return `It can write to ${harmless(someOf(shares))}, which no snapshot covers.`
 }
 
-export type Fitness = { whyNot: string } | { whyNot?: undefined; identity: Identity }
+export type Fitness = { whyNot: string } | { whyNot?: undefined; identity: OwnershipFacts }
 
 /** Reads the guest, and tells whether a snapshot would hold all that root can destroy there. Throws if it cannot be read. */
 export const checkFitness = async (

@@ -16,9 +16,12 @@ import {
   parseRemoteServers,
   type RemoteServer,
 } from './remote-servers.ts'
-import type { Options } from './types.ts'
+import type { InvestigationContext } from './types.ts'
 
-export type ReachSources = Pick<Options, 'siteOf' | 'incidents' | 'remoteServers' | 'clock'>
+export type ReachSources = Pick<
+  InvestigationContext,
+  'siteOf' | 'incidents' | 'remoteServers' | 'clock'
+>
 
 /** Does nothing during an outage, when connections are missing and a script may make its own. Throws if the guest cannot be read. */
 export const measureReach = async (

@@ -6,38 +6,41 @@ import type { ToolStep } from '../../incidents/repairs/plan.ts'
 import type { StepContext } from '../../jobs/types.ts'
 import type { Tool } from '../../tools/define-tool.ts'
 import { tools as allTools, toolNamed } from '../../tools/registry.ts'
-import type { Result, ToolExecutor, ToolRequest } from '../../tools/types.ts'
+import type { ExecutorResult, ToolExecutor, ToolRequest } from '../../tools/types.ts'
 import { stepIn } from '../runbooks/step-in-site.ts'
-import type { Briefing, FailedTry } from './briefing.ts'
+import type { FailedTry, InvestigationBriefing } from './briefing.ts'
 import {
   EDIT_FILE,
   nameProposal,
   type OfferedStep,
   type ProposedScript,
   READ_FILE,
-  type Reading,
   RUN_SCRIPT,
+  type ToolReading,
 } from './diagnosis.ts'
 
 /** `hasWorked`: the judge has seen the application work. `text` is for the model. */
-export type Ran = { hasWorked: boolean; text: string }
+export type TrialAnswer = { hasWorked: boolean; text: string }
 
 /** What a model may do under a mandate. */
-export type Work = {
+export type MandatedWork = {
   side: 'local' | 'paid'
   /** The mandate is a consent to the files of its own guest only. */
   mayRead(args: ToolStep['args']): boolean
   /** Throws `halted` once the time or the money is spent, or the mandate has ended otherwise. */
   requireBounds(): Promise<void>
   /** Throws `halted` if the work must end, and any other error for the model. */
-  runScript(script: ProposedScript): Promise<Ran>
+  runScript(script: ProposedScript): Promise<TrialAnswer>
 }
 
 export type Context = Pick<StepContext<unknown>, 'job' | 'by' | 'signal' | 'log'> &
-  Briefing & { tools: Pick<ToolExecutor, 'call' | 'dryRun'>; work?: Work | undefined }
+  InvestigationBriefing & {
+    tools: Pick<ToolExecutor, 'call' | 'dryRun'>
+    work?: MandatedWork | undefined
+  }
 
-export type Readings = {
-  all: Reading[]
+export type InvestigationReadings = {
+  all: ToolReading[]
   /** Jarvis has made so many of them before the first request. */
   given: number
   steps: OfferedStep[]
@@ -45,9 +48,9 @@ export type Readings = {
   /** Whether the model may run scripts, propose one, or neither. */
   scripts: 'run' | 'propose' | 'none'
   most: number
-  keep(call: ToolStep, text: string): Reading
+  keep(call: ToolStep, text: string): ToolReading
   /** Throws what the model is to be told. */
-  add(call: ToolStep): Promise<Reading>
+  add(call: ToolStep): Promise<ToolReading>
 }
 
 const MOST_OWN_READINGS = 12
@@ -95,7 +98,7 @@ const describeRefusal = ({ tool }: ToolStep, { work }: Context): string => {
   return `${what} an approval, which you cannot request.${instead}`
 }
 
-const read = async (call: ToolStep, context: Context): Promise<Result> => {
+const read = async (call: ToolStep, context: Context): Promise<ExecutorResult> => {
   const request = toRequest(call, context)
   const isOfFile = call.tool === READ_FILE
   if (isOfFile && context.work?.mayRead(request.args as ToolStep['args']) === false)
@@ -125,7 +128,7 @@ const describeTry = (
 }
 
 /** Right after an edit was undone, the outage may not name its file again yet. */
-const listFirstFiles = ({ site, service, tries }: Briefing): ToolStep['args'][] => {
+const listFirstFiles = ({ site, service, tries }: InvestigationBriefing): ToolStep['args'][] => {
   const files = service?.files.map((file) => ({ vmid: service.vmid, ...file })) ?? []
   const edit = tries[0]?.diagnosis.edit
   if (!edit || edit.site !== site) return files
@@ -135,19 +138,22 @@ const listFirstFiles = ({ site, service, tries }: Briefing): ToolStep['args'][] 
 }
 
 /** Begins with the incident, the files of its service, and the proposals that have not helped. */
-export const openReadings = async (context: Context, mayReadFiles: boolean): Promise<Readings> => {
+export const openReadings = async (
+  context: Context,
+  mayReadFiles: boolean,
+): Promise<InvestigationReadings> => {
   const { incident, site, service, tries, log, work, canScript } = context
   const tools = allTools.filter(
     ({ name }) => READINGS.has(name) || (mayReadFiles && name === READ_FILE),
   )
-  const all: Reading[] = []
-  const keep = (call: ToolStep, text: string): Reading => {
+  const all: ToolReading[] = []
+  const keep = (call: ToolStep, text: string): ToolReading => {
     const reading = { ...call, number: all.length + 1, text }
     all.push(reading)
     log(`Reading ${reading.number}: ${call.tool}`)
     return reading
   }
-  const make = async (call: ToolStep): Promise<Reading> => {
+  const make = async (call: ToolStep): Promise<ToolReading> => {
     const tool = tools.find(({ name }) => name === call.tool)
     if (!tool) throw new AppError('forbidden', 'Use only your tools. Put changes into your report.')
     const { text } = await read(call, context)

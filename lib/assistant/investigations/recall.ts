@@ -9,11 +9,11 @@ import { findScript, toSaved } from '../../jobs/trials/script/record.ts'
 import { toOwner } from '../../jobs/trials/services.ts'
 import { KEEP, type TrialInput } from '../../jobs/trials/types.ts'
 import type { FailedService } from './briefing.ts'
-import type { Diagnosis } from './diagnosis.ts'
-import type { Options } from './types.ts'
+import type { InvestigationDiagnosis } from './diagnosis.ts'
+import type { InvestigationContext } from './types.ts'
 
 /** An Undo counts whatever becomes of the application, and a script that may lose data is never offered again. */
-export const noteScript = ({ jobs, knownFixes, clock }: Options, job: Job): void => {
+export const noteScript = ({ jobs, knownFixes, clock }: InvestigationContext, job: Job): void => {
   if (job.kind !== 'change-revert') return
   const { parts, hasIncident, expected } = job.input as TrialInput
   const undone = parts.find(({ kind }) => kind === 'undo')?.part as { job: number } | undefined
@@ -28,9 +28,9 @@ export const noteScript = ({ jobs, knownFixes, clock }: Options, job: Job): void
 }
 
 export const recallFix = (
-  { siteOf, knownFixes }: Options,
+  { siteOf, knownFixes }: InvestigationContext,
   failed: FailedService | undefined,
-): Diagnosis | undefined => {
+): InvestigationDiagnosis | undefined => {
   if (!failed?.name) return undefined
   const { vmid, name } = failed
   const site = siteOf(failed.site)

@@ -5,7 +5,7 @@ import { AppError } from '../../base/errors.ts'
 import { disarmed } from '../../base/sanitize.ts'
 import type { SiteId } from '../../base/sites.ts'
 import type { ToolStep } from '../../incidents/repairs/plan.ts'
-import type { Script } from '../../jobs/trials/script/types.ts'
+import type { TrialScript } from '../../jobs/trials/script/types.ts'
 import type { Tool } from '../../tools/define-tool.ts'
 import { tools } from '../../tools/registry.ts'
 import { siteOfArgs } from '../../tools/site-arguments.ts'
@@ -13,14 +13,14 @@ import { scriptShape } from '../../tools/trials/script.ts'
 import { stepIn } from '../runbooks/step-in-site.ts'
 import type { FailedService } from './briefing.ts'
 import {
-  type Diagnosis,
   EDIT_FILE,
+  type InvestigationDiagnosis,
   isFile,
   type OfferedStep,
-  type Proposal,
   type ProposedEdit,
   type ProposedScript,
-  type Reading,
+  type RepairProposal,
+  type ToolReading,
 } from './diagnosis.ts'
 
 const TOPICS = new Set(['cluster', 'nodes', 'guests', 'storage', 'containers'])
@@ -62,7 +62,7 @@ const squeeze = (text: string): string =>
     .trim()
 
 /** Throws `invalid` unless a reading has a line with this text. */
-const findLine = (quoted: string, readings: readonly Reading[]): string => {
+const findLine = (quoted: string, readings: readonly ToolReading[]): string => {
   const wanted = squeeze(quoted).replace(/\.$/, '')
   const lines = readings.flatMap(({ text }) => text.split('\n').map(squeeze))
   const found = wanted.length >= LEAST_QUOTED && lines.find((line) => line.includes(wanted))
@@ -87,8 +87,8 @@ const parseShape = (args: unknown): Report => {
 /** Throws `invalid` with what the model has to correct. */
 export const parseFinding = (
   args: unknown,
-  readings: readonly Reading[],
-): Pick<Diagnosis, 'text' | 'line' | 'evidence' | 'hasReadFiles'> => {
+  readings: readonly ToolReading[],
+): Pick<InvestigationDiagnosis, 'text' | 'line' | 'evidence' | 'hasReadFiles'> => {
   const { diagnosis, evidence, line, edits } = parseShape(args)
   const invented = evidence.find((number) => !readings.some((r) => r.number === number))
   if (invented !== undefined) throw new AppError('invalid', `There is no reading ${invented}.`)
@@ -105,11 +105,11 @@ export const parseFinding = (
 /** An edit goes before a script, a script before a step, and a step before a plan. Throws like `parseFinding`. */
 export const parseProposal = (
   args: unknown,
-  readings: readonly Reading[],
+  readings: readonly ToolReading[],
   offered: readonly OfferedStep[],
   site?: SiteId,
   service?: FailedService,
-): Proposal => {
+): RepairProposal => {
   const { edits, cure, step: name, plan } = parseShape(args)
   if (edits.length > 0) return { plan: [], edit: parseEdit(edits, readings) }
   if (cure) return { plan: [], cure: placeScript(cure, site, service) }
@@ -121,7 +121,7 @@ export const parseProposal = (
 
 /** The model names neither the guest nor the service, so no log can send its script elsewhere. */
 export const placeScript = (
-  script: Script,
+  script: TrialScript,
   site: SiteId,
   service: FailedService | undefined,
 ): ProposedScript => {
@@ -130,11 +130,11 @@ export const placeScript = (
 }
 
 /** Whether a passage is found tells what a file contains, so a model edits only what it has read. */
-const parseEdit = (edits: Report['edits'], readings: readonly Reading[]): ProposedEdit => {
+const parseEdit = (edits: Report['edits'], readings: readonly ToolReading[]): ProposedEdit => {
   const [first, ...others] = edits.map(
     ({ path }) => readings.findLast((one) => isFile(one) && one.args.path === path)?.args,
   )
-  const isInSameGuest = (one: Reading['args'] | undefined): boolean =>
+  const isInSameGuest = (one: ToolReading['args'] | undefined): boolean =>
     one?.vmid === first?.vmid && one?.cluster === first?.cluster
   if (!first?.vmid || !others.every(isInSameGuest))
     throw new AppError('invalid', 'Edit only files that you have read, and only in one guest.')

@@ -1,6 +1,6 @@
 /** Shortens readings until they fit into a number of tokens together. */
 import { isLog } from '../../jobs/trials/edits/access.ts'
-import { isFile, type Reading } from './diagnosis.ts'
+import { isFile, type ToolReading } from './diagnosis.ts'
 
 /** A larger window is not filled further, because every round pays for every reading again. */
 const MOST_TOKENS_EACH = 3500
@@ -10,10 +10,10 @@ export const countTokens = (text: string): number =>
   Buffer.byteLength(text.replace(/ ?[A-Za-z][a-z]{0,4}| {2,8}/g, 'x'))
 
 /** A log ends with what matters and a table begins with it, so other readings keep both ends. */
-const isReadFromTop = (reading: Reading): boolean =>
+const isReadFromTop = (reading: ToolReading): boolean =>
   reading.number === 1 || (isFile(reading) && !isLog(String(reading.args.path)))
 
-const shorten = (reading: Reading, tokens: number): string => {
+const shorten = (reading: ToolReading, tokens: number): string => {
   const { text } = reading
   let shown = text
   let length = text.length
@@ -26,7 +26,10 @@ const shorten = (reading: Reading, tokens: number): string => {
 }
 
 /** Returns the texts by the number of their reading. What a short one leaves of its share goes to the longer ones. */
-export const fitReadings = (readings: readonly Reading[], tokens: number): Map<number, string> => {
+export const fitReadings = (
+  readings: readonly ToolReading[],
+  tokens: number,
+): Map<number, string> => {
   const texts = new Map<number, string>()
   let left = tokens
   for (const reading of readings.toSorted((a, b) => a.text.length - b.text.length)) {

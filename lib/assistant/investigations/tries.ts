@@ -7,7 +7,7 @@ import { guestKey } from '../../jobs/steps/holds.ts'
 import { selectScriptJobs } from '../../jobs/trials/script/record.ts'
 import type { Edit, EditedFile, TrialInput } from '../../jobs/trials/types.ts'
 import type { Runbooks } from '../runbooks/runbooks.ts'
-import type { Proposal } from './diagnosis.ts'
+import type { RepairProposal } from './diagnosis.ts'
 
 type Sources = { jobs: Pick<Jobs, 'list'>; runbooks: Pick<Runbooks, 'jobOf'> }
 
@@ -29,7 +29,7 @@ const listEdits = ({ input }: Job): Edit[] =>
 export const listTries = (
   { jobs, runbooks }: Sources,
   incident: number,
-  { edit, cure, step, plan }: Proposal,
+  { edit, cure, step, plan }: RepairProposal,
 ): Job[] => {
   if (cure)
     return selectScriptJobs(

@@ -10,14 +10,14 @@ import type { Presence } from '../../incidents/diagnosis/presence/presence.ts'
 import type { Incidents } from '../../incidents/incidents.ts'
 import type { Jobs } from '../../jobs/jobs.ts'
 import type { JobSite } from '../../jobs/steps/types.ts'
-import type { Level } from '../../safety/levels.ts'
+import type { AutomationLevel } from '../../safety/levels.ts'
 import type { Safety } from '../../safety/safety.ts'
 import type { FixRequest } from '../../tools/pages/pages.ts'
 import type { ToolExecutor } from '../../tools/types.ts'
 import type { Llm } from '../llm/llm.ts'
 import type { Runbooks } from '../runbooks/runbooks.ts'
 import type { FailedService } from './briefing.ts'
-import type { Diagnosis } from './diagnosis.ts'
+import type { InvestigationDiagnosis } from './diagnosis.ts'
 import type { InvestigateOptions } from './investigate.ts'
 import type { KnownFixes } from './known-fixes.ts'
 import type { RemoteServers } from './remote-servers.ts'
@@ -41,12 +41,12 @@ export type Input = {
 export type Investigation = {
   job: Job
   mandate?: Mandate | undefined
-  diagnosis?: Diagnosis | undefined
+  diagnosis?: InvestigationDiagnosis | undefined
   proposal?: string | undefined
   tried?: Job | undefined
 }
 
-export type Options = InvestigateOptions & {
+export type InvestigationContext = InvestigateOptions & {
   llm: Pick<Llm, 'costOf' | 'paidForPrivate'>
   safety: Pick<Safety, 'settings' | 'protectionIn'>
   tools: Pick<ToolExecutor, 'call' | 'dryRun'>
@@ -63,7 +63,7 @@ export type Options = InvestigateOptions & {
   remoteServers: RemoteServers
   bus: Pick<Bus<Events>, 'on' | 'emit'>
   clock: Clock
-  level(): Level
+  level(): AutomationLevel
   isStopped(): boolean
   /** None starts by itself while there were so many within 24 hours. Without it, money limits those of outages. */
   perDay: number | undefined

@@ -5,12 +5,12 @@
 
 import type { Clock } from '../../base/clock.ts'
 import { withoutInvisible } from '../../base/invisible.ts'
-import type { Usage } from '../../base/model-usage.ts'
+import type { TokenUsage } from '../../base/model-usage.ts'
 import { failureOf, ModelError } from './failures.ts'
-import { createWatch, type SilenceLimits, type Watch } from './local-health.ts'
-import type { Prompt, RawPart, Stop, ToolCall } from './types.ts'
+import { type AnswerWatch, createWatch, type SilenceLimits } from './local-health.ts'
+import type { ModelStopReason, ModelToolCall, Prompt, RawPart } from './types.ts'
 
-export type StreamOptions = {
+export type AnswerStreamOptions = {
   clock: Clock
   signal: AbortSignal | undefined
   limits: SilenceLimits
@@ -19,7 +19,7 @@ export type StreamOptions = {
   /** The API key, to remove it from messages; known once `ask` has read it. */
   secret?: (() => string | undefined) | undefined
   /** Sends the request and yields its parts. May throw or never end. */
-  ask(watch: Watch): AsyncIterable<RawPart>
+  ask(watch: AnswerWatch): AsyncIterable<RawPart>
 }
 
 /** Maximum length of an answer in characters, to limit memory. */
@@ -29,7 +29,7 @@ export const THINKING_TOKENS = 6000
 /** Rough estimate. */
 const CHARACTERS_PER_TOKEN = 3.5
 
-export async function* readAnswer(options: StreamOptions): AsyncGenerator<RawPart> {
+export async function* readAnswer(options: AnswerStreamOptions): AsyncGenerator<RawPart> {
   const { clock, signal, limits, modelName, secret, ask } = options
   const watch = createWatch(clock, signal, limits)
   const progress: Progress = { chars: 0, said: false, calls: [] }
@@ -79,9 +79,9 @@ export async function* readAnswer(options: StreamOptions): AsyncGenerator<RawPar
 type Progress = {
   chars: number
   said: boolean
-  calls: ToolCall[]
-  usage?: Usage
-  stop?: Stop
+  calls: ModelToolCall[]
+  usage?: TokenUsage
+  stop?: ModelStopReason
 }
 
 /** What the model is told about an answer that has reached its length limit. */
@@ -89,7 +89,7 @@ export const WAS_CUT =
   'Your answer reached its length limit and was cut off, so its unfinished call was not run. Write a shorter one.'
 
 /** A refusal can follow a complete call. A call that is cut before its first argument would pass for one that has none. */
-const selectCalls = ({ calls, stop }: Progress): ToolCall[] => {
+const selectCalls = ({ calls, stop }: Progress): ModelToolCall[] => {
   if (!stop || stop === 'declined' || stop === 'unknown') return []
   const last = calls.at(-1)
   if (stop !== 'length' || !last || (last.args && last.raw.trim())) return calls
@@ -134,15 +134,16 @@ const removeControlCharacters = (text: string): string =>
 const isEmpty = (progress: Progress): boolean =>
   !progress.said && selectCalls(progress).length === 0 && progress.stop !== 'declined'
 
-const EMPTY_ANSWERS: Partial<Record<Stop, string>> = {
+const EMPTY_ANSWERS: Partial<Record<ModelStopReason, string>> = {
   length: 'used all its tokens without an answer.',
   repeated: 'kept repeating itself without an answer, so Jarvis cut it off.',
   unknown: 'broke off its answer for an unknown reason.',
 }
-const emptyAnswerText = (stop: Stop) => EMPTY_ANSWERS[stop] ?? 'returned an empty answer.'
+const emptyAnswerText = (stop: ModelStopReason) =>
+  EMPTY_ANSWERS[stop] ?? 'returned an empty answer.'
 
 /** A broken stream has reported only the input tokens, so the output is estimated. */
-const estimateUsage = ({ usage, chars }: Progress): Usage | undefined => {
+const estimateUsage = ({ usage, chars }: Progress): TokenUsage | undefined => {
   if (!usage || usage.exact) return usage
   return { ...usage, out: Math.max(usage.out, Math.ceil(chars / CHARACTERS_PER_TOKEN)) }
 }

@@ -2,13 +2,13 @@
 
 import { paths } from '../../base/urls.ts'
 import type { Alerts } from '../../incidents/alerts/alerts.ts'
-import type { Settings } from '../../safety/settings.ts'
+import type { SafetySettingsStore } from '../../safety/settings.ts'
 import { readFileConsent } from './file-consent.ts'
 import type { Llm } from './llm.ts'
 
 type Sources = {
   llm: Pick<Llm, 'paidForPrivate'>
-  safety: { settings: Settings }
+  safety: { settings: SafetySettingsStore }
   alerts: Pick<Alerts, 'tell' | 'link'>
 }
 

@@ -5,22 +5,22 @@
 import { type Clock, seconds, sleep } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
 import type { Log } from '../../base/log.ts'
-import type { Usage } from '../../base/model-usage.ts'
+import type { TokenUsage } from '../../base/model-usage.ts'
 import { estimateTokens, THINKING_TOKENS } from './answer.ts'
 import type { Budget } from './budget.ts'
 import type { Breakers } from './circuit-breaker.ts'
-import type { CallRecord, CostStore, Outcome } from './cost-store.ts'
+import type { CallRecord, CostStore, ModelCallOutcome } from './cost-store.ts'
 import type { Prices } from './prices.ts'
 import { choose, type ModelKnowledge } from './router.ts'
 import type {
-  Failure,
   FailureKind,
   LlmRequest,
   ModelChoice,
+  ModelFailure,
   ModelProvider,
-  Part,
-  Provider,
+  ModelProviderName,
   RawPart,
+  StreamPart,
 } from './types.ts'
 
 export type AskOptions = {
@@ -31,7 +31,7 @@ export type AskOptions = {
   budget: Budget
   breakers: Breakers
   knowledge(): ModelKnowledge
-  source(provider: Provider): ModelProvider
+  source(provider: ModelProviderName): ModelProvider
   /** The model as known after it has answered, because its context window is read on the way. */
   choice(choice: ModelChoice): ModelChoice
   onRecorded(id: number, callRecord: CallRecord): void
@@ -43,10 +43,10 @@ type End = Extract<RawPart, { type: 'done' | 'failed' }>
 const RETRY_PAUSES_MS = [seconds(1), seconds(2)]
 const TRANSIENT: ReadonlySet<FailureKind> = new Set(['overloaded', 'cut', 'unreachable'])
 
-export async function* ask(options: AskOptions, request: LlmRequest): AsyncGenerator<Part> {
-  const failures = new Map<Provider, Failure>()
+export async function* ask(options: AskOptions, request: LlmRequest): AsyncGenerator<StreamPart> {
+  const failures = new Map<ModelProviderName, ModelFailure>()
   const pauses = [...RETRY_PAUSES_MS]
-  let retried: Provider | undefined
+  let retried: ModelProviderName | undefined
   for (;;) {
     if (request.signal?.aborted) return yield cancelled(failures.size > 0)
     const failed = [...failures.values()]
@@ -84,9 +84,9 @@ export async function* ask(options: AskOptions, request: LlmRequest): AsyncGener
 
 /** The final part if every model has failed or none is available. */
 const finalFailure = (
-  failures: Failure[],
+  failures: ModelFailure[],
   { reason, retryAfterMs }: { reason: string; retryAfterMs?: number | undefined },
-): Part => {
+): StreamPart => {
   const last = failures.at(-1)
   if (!last)
     return {
@@ -100,7 +100,7 @@ const finalFailure = (
   return { type: 'failed', ...last, message }
 }
 
-const cancelled = (said: boolean): Part => ({
+const cancelled = (said: boolean): StreamPart => ({
   type: 'failed',
   kind: 'aborted',
   message: 'The request was cancelled.',
@@ -112,7 +112,7 @@ async function* attempt(
   request: LlmRequest,
   choice: ModelChoice,
   release: () => void,
-): AsyncGenerator<Part, End> {
+): AsyncGenerator<StreamPart, End> {
   const { clock } = options
   const began = clock.now()
   const progress: Progress = { chars: 0 }
@@ -153,12 +153,12 @@ async function* attempt(
 
 type Progress = {
   chars: number
-  usage?: Usage
+  usage?: TokenUsage
   firstMs?: number
   end?: End
 }
 
-const NO_USAGE: Usage = { in: 0, out: 0, cacheRead: 0, cacheWrite: 0, exact: true }
+const NO_USAGE: TokenUsage = { in: 0, out: 0, cacheRead: 0, cacheWrite: 0, exact: true }
 
 const callRecordOf = (
   { prices, choice }: AskOptions,
@@ -167,7 +167,7 @@ const callRecordOf = (
   progress: Progress,
   tookMs: number,
 ): CallRecord => {
-  const outcome: Outcome =
+  const outcome: ModelCallOutcome =
     progress.end?.type === 'done' ? 'done' : (progress.end?.kind ?? 'aborted')
   const usage = progress.usage ?? estimatedUsage(request, progress)
   const { provider, model } = choice(asked)
@@ -185,7 +185,7 @@ const callRecordOf = (
 }
 
 /** Failures before any token was read cost nothing. After others, the cost is unknown. */
-const FREE_OUTCOMES: ReadonlySet<Outcome> = new Set<Outcome>([
+const FREE_OUTCOMES: ReadonlySet<ModelCallOutcome> = new Set<ModelCallOutcome>([
   'refused',
   'limited',
   'overloaded',
@@ -195,11 +195,11 @@ const FREE_OUTCOMES: ReadonlySet<Outcome> = new Set<Outcome>([
   'invalid',
 ])
 
-const freeOrUnknown = (provider: Provider, outcome: Outcome) =>
+const freeOrUnknown = (provider: ModelProviderName, outcome: ModelCallOutcome) =>
   provider === 'local' || FREE_OUTCOMES.has(outcome) ? 0 : null
 
 /** Estimated usage for an answer that the caller cancelled before the count arrived. */
-const estimatedUsage = (request: LlmRequest, { firstMs, chars }: Progress): Usage =>
+const estimatedUsage = (request: LlmRequest, { firstMs, chars }: Progress): TokenUsage =>
   firstMs === undefined
     ? NO_USAGE
     : { ...NO_USAGE, in: estimateTokens(request), out: Math.ceil(chars / 3.5), exact: false }

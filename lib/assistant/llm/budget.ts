@@ -4,7 +4,7 @@
  * simultaneous calls cannot exceed the limit.
  */
 import type { Clock } from '../../base/clock.ts'
-import type { Limits } from '../../base/config/model-settings.ts'
+import type { BudgetLimits } from '../../base/config/model-settings.ts'
 import { dayStart, monthStart, nextDay, nextMonth } from './calendar.ts'
 import type { CostStore } from './cost-store.ts'
 
@@ -37,7 +37,7 @@ type Options = {
   costStore: Pick<CostStore, 'paidSince'>
   clock: Pick<Clock, 'now'>
   timeZone: string
-  limits: Limits
+  limits: BudgetLimits
   onThreshold: (threshold: {
     span: Period
     percent: 80 | 100

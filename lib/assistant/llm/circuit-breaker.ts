@@ -3,9 +3,9 @@
  * asks. A rejected API key pauses it for 10 min.
  */
 import { type Clock, days, isWithin, minutes, seconds } from '../../base/clock.ts'
-import type { Failure, FailureKind, Provider } from './types.ts'
+import type { FailureKind, ModelFailure, ModelProviderName } from './types.ts'
 
-export type Pause = {
+export type ProviderPause = {
   kind: FailureKind
   /** What went wrong, as a sentence. */
   reason: string
@@ -17,9 +17,12 @@ export type Pause = {
 
 export type Breakers = {
   /** Undefined if the provider can be used. */
-  pauseOf(provider: Provider): Pause | undefined
-  failed(provider: Provider, failure: Pick<Failure, 'kind' | 'message' | 'retryAfterMs'>): void
-  succeeded(provider: Provider): void
+  pauseOf(provider: ModelProviderName): ProviderPause | undefined
+  failed(
+    provider: ModelProviderName,
+    failure: Pick<ModelFailure, 'kind' | 'message' | 'retryAfterMs'>,
+  ): void
+  succeeded(provider: ModelProviderName): void
   /** Why providers have refused their key or failed several times in a row, within the last day. */
   lastingFailures(): string[]
   /** Ends all pauses. */
@@ -37,7 +40,7 @@ const REJECTED_KEY_PAUSE_MS = minutes(10)
 const NOT_COUNTED: ReadonlySet<FailureKind> = new Set(['aborted', 'none', 'too-long', 'invalid'])
 
 export const createBreakers = (clock: Pick<Clock, 'now'>): Breakers => {
-  const states = new Map<Provider, State>()
+  const states = new Map<ModelProviderName, State>()
   return {
     pauseOf(provider) {
       const state = states.get(provider)

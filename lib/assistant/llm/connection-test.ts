@@ -1,13 +1,13 @@
 /** Tries a model before it is connected: does it answer, call tools, and have room for a prompt? */
 import { type Clock, seconds } from '../../base/clock.ts'
 import type { Local } from './providers/local.ts'
-import type { LlmRequest, ModelChoice, Part } from './types.ts'
+import type { LlmRequest, ModelChoice, StreamPart } from './types.ts'
 
-export type Finding = { isGood: boolean; text: string }
+export type ConnectionFinding = { isGood: boolean; text: string }
 
 type Options = {
   clock: Clock
-  stream(request: LlmRequest): AsyncIterable<Part>
+  stream(request: LlmRequest): AsyncIterable<StreamPart>
   local: Local | undefined
 }
 
@@ -29,11 +29,11 @@ const REQUEST: LlmRequest = {
   purpose: 'test',
 }
 
-const good = (text: string): Finding => ({ isGood: true, text })
-const bad = (text: string): Finding => ({ isGood: false, text })
+const good = (text: string): ConnectionFinding => ({ isGood: true, text })
+const bad = (text: string): ConnectionFinding => ({ isGood: false, text })
 
 /** Sends one short request, which holds nothing of the cluster. Never throws. */
-export const testConnection = async (options: Options): Promise<Finding[]> => {
+export const testConnection = async (options: Options): Promise<ConnectionFinding[]> => {
   const parts = await answerInTime(options)
   const failure = parts.find((part) => part.type === 'failed')
   if (failure?.kind === 'aborted')
@@ -51,22 +51,22 @@ export const testConnection = async (options: Options): Promise<Finding[]> => {
   ]
 }
 
-const answerInTime = async ({ clock, stream }: Options): Promise<Part[]> => {
+const answerInTime = async ({ clock, stream }: Options): Promise<StreamPart[]> => {
   const late = new AbortController()
   const cancel = clock.after(LIMIT_MS, () => late.abort())
-  const parts: Part[] = []
+  const parts: StreamPart[] = []
   for await (const part of stream({ ...REQUEST, signal: late.signal })) parts.push(part)
   cancel()
   return parts
 }
 
-const judgeTools = (parts: Part[]): Finding => {
+const judgeTools = (parts: StreamPart[]): ConnectionFinding => {
   if (parts.some((part) => part.type === 'tool')) return good('It calls tools.')
   const said = parts.map((part) => (part.type === 'text' ? part.text : '')).join('')
   return bad(`It did not call the tool. Its answer: ${said.slice(0, 200)}`)
 }
 
-const judgeWindow = ({ window }: ModelChoice): Finding => {
+const judgeWindow = ({ window }: ModelChoice): ConnectionFinding => {
   if (window === undefined)
     return bad('The server does not report its context window. Enter it, or Jarvis assumes 4096.')
   const text = `Its context window has ${window} tokens.`

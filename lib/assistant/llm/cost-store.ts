@@ -4,29 +4,29 @@
  */
 import { type Clock, days } from '../../base/clock.ts'
 import type { Db } from '../../base/db/db.ts'
-import type { Usage } from '../../base/model-usage.ts'
-import type { FailureKind, ModelChoice, Provider } from './types.ts'
+import type { TokenUsage } from '../../base/model-usage.ts'
+import type { FailureKind, ModelChoice, ModelProviderName } from './types.ts'
 
-export type Outcome = 'done' | FailureKind
+export type ModelCallOutcome = 'done' | FailureKind
 
 export type CallRecord = {
   choice: Pick<ModelChoice, 'provider' | 'model'>
   purpose: string
   conversation?: string | undefined
-  usage: Usage
+  usage: TokenUsage
   /** US dollars. Null if unknown. */
   usd: number | null
   tookMs: number
   /** Milliseconds until the first part of the answer. */
   firstMs?: number | undefined
-  outcome: Outcome
+  outcome: ModelCallOutcome
 }
 
-export type Call = {
+export type ModelCall = {
   id: number
   /** End of the call, in milliseconds since 1970. */
   at: number
-  provider: Provider
+  provider: ModelProviderName
   model: string
   purpose: string
   conversation: string | null
@@ -38,7 +38,7 @@ export type Call = {
   usd: number | null
   tookMs: number
   firstMs: number | null
-  outcome: Outcome
+  outcome: ModelCallOutcome
 }
 
 export type Sum = {
@@ -53,7 +53,12 @@ export type Sum = {
 }
 
 /** Totals of 15 minutes per model and purpose. Every time zone can be built from these. */
-export type Slice = Sum & { at: number; provider: Provider; model: string; purpose: string }
+export type Slice = Sum & {
+  at: number
+  provider: ModelProviderName
+  model: string
+  purpose: string
+}
 
 export type CostStore = {
   record(booking: CallRecord): number
@@ -61,7 +66,7 @@ export type CostStore = {
   paidSince(since: number): { usd: number; unpriced: number }
   slices(since: number): Slice[]
   /** Newest first. */
-  latestCalls(n: number): Call[]
+  latestCalls(n: number): ModelCall[]
   /** Time of the oldest recorded call. */
   firstCallAt(): number | undefined
   /** The cost of one conversation, in total or for calls that ended within a time span. */
@@ -128,7 +133,7 @@ export const createCostStore = ({
 
   latestCalls: (n) =>
     db
-      .all<Omit<Call, 'exact'> & { exact: number }>(
+      .all<Omit<ModelCall, 'exact'> & { exact: number }>(
         `select id, at, provider, model, purpose, conversation, tokens_in as "in",
            tokens_out as out, cache_read as cacheRead, cache_write as cacheWrite, exact, usd,
            took_ms as tookMs, first_ms as firstMs, outcome

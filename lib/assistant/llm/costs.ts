@@ -4,13 +4,13 @@ import type { PeriodState } from './budget.ts'
 import { dayOf, dayStart, daysOfMonth, monthStart, nextDay, nextMonth } from './calendar.ts'
 import {
   addSums,
-  type Call,
   type CostStore,
   EMPTY_SUM,
+  type ModelCall,
   type Slice,
   type Sum,
 } from './cost-store.ts'
-import type { Provider } from './types.ts'
+import type { ModelProviderName } from './types.ts'
 
 /** Expected cost of the month. Null if it is too early to tell. */
 export type Forecast = { usd: number } | null
@@ -25,14 +25,14 @@ export type Costs = {
   days: { day: string; usd: number | null; calls: number }[]
   /** This month, most expensive first. */
   purposes: (Sum & { purpose: string })[]
-  models: (Sum & { provider: Provider; model: string })[]
+  models: (Sum & { provider: ModelProviderName; model: string })[]
   /** Calls of the local model this month, which cost nothing. */
   atHome: number
   forecast: Forecast
   budget: PeriodState[]
   /** The period whose limit is reached: no paid model is used until it ends. */
   exhausted?: PeriodState | undefined
-  calls: Call[]
+  calls: ModelCall[]
   /** Date of the price list. */
   pricesOf: string
   hasModel: boolean

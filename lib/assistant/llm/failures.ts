@@ -6,7 +6,7 @@
 
 import { clean } from '../../base/log.ts'
 import { withoutSecrets } from '../../base/mask/mask.ts'
-import type { Failure, FailureKind } from './types.ts'
+import type { FailureKind, ModelFailure } from './types.ts'
 
 /** An error of our own, such as an answer that is too long. */
 export class ModelError extends Error {
@@ -43,7 +43,7 @@ const MAX_TEXT = 200
 const SHORTEST_KEY = 8
 const MAX_RETRY_AFTER_MS = 3_600_000
 
-export const failureOf = (thrown: unknown, context: FailureContext): Omit<Failure, 'said'> => {
+export const failureOf = (thrown: unknown, context: FailureContext): Omit<ModelFailure, 'said'> => {
   const { kind, text } =
     thrown instanceof ModelError ? ownReason(thrown) : foreign(unwrapped(thrown as Thrown), context)
   const retryAfterMs = retryAfter((thrown as Thrown | undefined)?.headers)

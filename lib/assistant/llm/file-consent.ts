@@ -1,19 +1,24 @@
 /** Whether the paid model may get the logs and files of guests unasked. */
 import type { Llm } from './llm.ts'
-import type { Provider } from './types.ts'
+import type { ModelProviderName } from './types.ts'
 
 /** `isGiven` is the consent to files, which includes that to logs. */
 export type FileConsent = {
-  provider: Provider
+  provider: ModelProviderName
   title: string
   isGiven: boolean
   coversLogs: boolean
 }
 
-export type Consents = { filesGoTo?: Provider | undefined; logsGoTo?: Provider | undefined }
+export type Consents = {
+  filesGoTo?: ModelProviderName | undefined
+  logsGoTo?: ModelProviderName | undefined
+}
 
-export const mayReadLogs = ({ filesGoTo, logsGoTo }: Consents, provider: Provider): boolean =>
-  provider === logsGoTo || provider === filesGoTo
+export const mayReadLogs = (
+  { filesGoTo, logsGoTo }: Consents,
+  provider: ModelProviderName,
+): boolean => provider === logsGoTo || provider === filesGoTo
 
 type Sources = {
   llm: Pick<Llm, 'paidForPrivate'>

@@ -14,19 +14,19 @@ import type { Log } from '../../base/log.ts'
 import { valueWithoutSecrets, withoutKnownSecrets } from '../../base/mask/mask.ts'
 import { type AskOptions, ask } from './ask.ts'
 import { createBudget, type PeriodState } from './budget.ts'
-import { type Breakers, createBreakers, type Pause } from './circuit-breaker.ts'
-import { type Finding, testConnection } from './connection-test.ts'
+import { type Breakers, createBreakers, type ProviderPause } from './circuit-breaker.ts'
+import { type ConnectionFinding, testConnection } from './connection-test.ts'
 import { type CallRecord, createCostStore, type Sum } from './cost-store.ts'
 import { type Costs, costsOf } from './costs.ts'
 import { createPriority } from './local-priority.ts'
 import { createModels, type Models } from './models.ts'
 import { type Prices, readPrices } from './prices.ts'
 import type { Local } from './providers/local.ts'
-import { type Choice, choose, type ModelKnowledge, type RoutingRequest } from './router.ts'
-import type { LlmRequest, Part, Prompt, Provider } from './types.ts'
+import { choose, type ModelKnowledge, type RoutingChoice, type RoutingRequest } from './router.ts'
+import type { LlmRequest, ModelProviderName, Prompt, StreamPart } from './types.ts'
 
 export type ProviderStatus = {
-  provider: Provider
+  provider: ModelProviderName
   /** The model for routine requests. */
   model: string
   /** The model for complex requests, if it is a different one. */
@@ -36,7 +36,7 @@ export type ProviderStatus = {
   condition?: 'ready' | 'loading' | 'away' | undefined
   reason?: string | undefined
   /** Set while the provider is paused after a failure. */
-  paused?: Pause | undefined
+  paused?: ProviderPause | undefined
   /** With a budget, models without a known price are not used. */
   hasPrice: boolean
 }
@@ -54,11 +54,11 @@ export type Llm = {
    * Never throws. Ends with exactly one `done` or `failed`. Leaving the loop early cancels the
    * call.
    */
-  stream(request: LlmRequest): AsyncIterable<Part>
+  stream(request: LlmRequest): AsyncIterable<StreamPart>
   /** Says which model would get this request now. */
-  choose(request: RoutingRequest): Choice
+  choose(request: RoutingRequest): RoutingChoice
   /** The paid provider, unless `llm.private` keeps private text from it. */
-  paidForPrivate(): { provider: Provider; title: string } | undefined
+  paidForPrivate(): { provider: ModelProviderName; title: string } | undefined
   status(): LlmStatus
   /** Why providers keep failing, as sentences. */
   lastingFailures(): string[]
@@ -69,7 +69,7 @@ export type Llm = {
   /** Uses other models from the next request on. Throws `invalid` if the provider is unknown. */
   connect(change: ModelsConfig): void
   /** Tries one model without connecting it. The call counts for the budget. */
-  test(candidate: ModelsConfig): Promise<Finding[]>
+  test(candidate: ModelsConfig): Promise<ConnectionFinding[]>
   costs(): Costs
   /** The cost of one conversation, in total or within a time span (milliseconds since 1970). */
   costOf(conversation: string, span?: { from: number; to: number }): Sum
@@ -92,7 +92,7 @@ export type LlmOptions = {
   timeZone: string
   bus?: Pick<Bus<Events>, 'emit'> | undefined
   /** Whether an admin has allowed this paid provider to get private text. */
-  hasConsent(provider: Provider): boolean
+  hasConsent(provider: ModelProviderName): boolean
 }
 
 export const createLlm = (options: LlmOptions): Llm => {
@@ -146,7 +146,7 @@ export const createLlm = (options: LlmOptions): Llm => {
     }),
   })
 
-  async function* stream(askOptions: AskOptions, request: LlmRequest): AsyncGenerator<Part> {
+  async function* stream(askOptions: AskOptions, request: LlmRequest): AsyncGenerator<StreamPart> {
     const controller = new AbortController()
     running.add(controller)
     const signal = request.signal

@@ -12,7 +12,7 @@ export type SilenceLimits = {
   pauseMs: number
 }
 
-export type Watch = {
+export type AnswerWatch = {
   /** Aborted when the caller cancels or a limit is reached. */
   signal: AbortSignal
   /** Whether the model has answered at all. */
@@ -34,7 +34,7 @@ export const createWatch = (
   clock: Clock,
   caller: AbortSignal | undefined,
   { firstMs, pauseMs }: SilenceLimits,
-): Watch => {
+): AnswerWatch => {
   const control = new AbortController()
   let abortReason: 'aborted' | 'timeout' | undefined
   let hasBegun = false

@@ -1,13 +1,13 @@
 /** The models of a configuration: a local one, a paid provider, or both. */
 import type { Clock } from '../../base/clock.ts'
 import type { ModelsConfig } from '../../base/config/model-settings.ts'
-import type { Usage } from '../../base/model-usage.ts'
+import type { TokenUsage } from '../../base/model-usage.ts'
 import { hasKey } from './api-key.ts'
-import { costBy, type Facts, type Prices } from './prices.ts'
+import { costBy, type ModelFacts, type Prices } from './prices.ts'
 import { createLocal } from './providers/local.ts'
 import { cloudProviderNamed } from './providers/registry.ts'
 import type { ModelKnowledge } from './router.ts'
-import type { ModelChoice, Provider } from './types.ts'
+import type { ModelChoice, ModelProviderName } from './types.ts'
 
 export type Models = ReturnType<typeof createModels>
 
@@ -24,7 +24,7 @@ export const createModels = ({ config, clock, priceTable }: Options) => {
   const names = cloud ? { routine: cloud.model, complex: cloud.model } : claude?.models
   // Where the discount for the cache is unknown, the budget counts the full price.
   const cacheFactors = baseUrl === provider.baseUrl ? provider.cacheFactors : undefined
-  const facts = (model: string): Facts | undefined => {
+  const facts = (model: string): ModelFacts | undefined => {
     if (cloud?.price)
       return { ...cloud.price, cacheRead: 1, cacheWrite: 1, ...cacheFactors?.(model) }
     const [listed, own] = [priceTable().facts(model), claude?.prices?.[model]]
@@ -48,10 +48,10 @@ export const createModels = ({ config, clock, priceTable }: Options) => {
     },
     prices: {
       facts,
-      costOf: (name: Provider, model: string, usage: Usage) =>
+      costOf: (name: ModelProviderName, model: string, usage: TokenUsage) =>
         name === 'local' ? 0 : costBy(facts(model), usage),
     },
-    source: (name: Provider) => (name === 'local' ? local! : paid),
+    source: (name: ModelProviderName) => (name === 'local' ? local! : paid),
     choice: (choice: ModelChoice) => (choice.provider === 'local' ? local!.choice() : choice),
   }
 }

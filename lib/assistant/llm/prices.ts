@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs'
 import { parse } from 'yaml'
 import * as z from 'zod'
-import type { Pricing, Usage } from '../../base/model-usage.ts'
+import type { Pricing, TokenUsage } from '../../base/model-usage.ts'
 
 const price = z.number().min(0)
 const table = z.strictObject({
@@ -25,14 +25,14 @@ const table = z.strictObject({
   ),
 })
 
-export type Facts = z.infer<typeof table>['models'][string]
+export type ModelFacts = z.infer<typeof table>['models'][string]
 export type Prices = Pricing & {
   /** `2026-11-20` */
   asOf: string
   source: string
   models: string[]
   /** Undefined if the model is not in the table. */
-  facts(model: string): Facts | undefined
+  facts(model: string): ModelFacts | undefined
 }
 
 /** Reads `prices.yaml` next to this file or the bundle. Throws if it is invalid. */
@@ -52,7 +52,7 @@ export const readPrices = (): Prices => {
 }
 
 /** US dollars. Null if the price is unknown. */
-export const costBy = (known: Facts | undefined, usage: Usage): number | null => {
+export const costBy = (known: ModelFacts | undefined, usage: TokenUsage): number | null => {
   if (!known) return null
   const prompt = usage.in + usage.cacheRead + usage.cacheWrite
   const rate = known.long && prompt > known.long.over ? known.long : known

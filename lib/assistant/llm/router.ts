@@ -6,13 +6,13 @@
 import { dollars, duration } from '../../base/format.ts'
 import { paths } from '../../base/urls.ts'
 import type { PeriodState } from './budget.ts'
-import type { Pause } from './circuit-breaker.ts'
-import type { LlmRequest, ModelChoice, Provider } from './types.ts'
+import type { ProviderPause } from './circuit-breaker.ts'
+import type { LlmRequest, ModelChoice, ModelProviderName } from './types.ts'
 
 export type ModelKnowledge = {
   cloud?:
     | {
-        provider: Provider
+        provider: ModelProviderName
         title: string
         routine: string
         complex: string
@@ -24,8 +24,8 @@ export type ModelKnowledge = {
   /** Private text may only go to the local model. */
   keepsPrivate: boolean
   /** Whether an admin has allowed this paid provider to get private text. */
-  hasConsent(provider: Provider): boolean
-  pauseOf(provider: Provider): Pause | undefined
+  hasConsent(provider: ModelProviderName): boolean
+  pauseOf(provider: ModelProviderName): ProviderPause | undefined
   exhausted: PeriodState | undefined
   isHalfSpent?(): boolean
   /** There is a budget, so the price of the model must be known. */
@@ -37,25 +37,25 @@ export type RoutingRequest = Pick<
   'weight' | 'localFailed' | 'isPrivate' | 'isMandated' | 'isForViewer' | 'only'
 >
 
-export type Choice =
+export type RoutingChoice =
   | { choice: ModelChoice; reason: string }
   | { choice?: undefined; reason: string; retryAfterMs?: number | undefined }
 
 type Obstacle = { why: string; leftMs?: number | undefined; isSoft?: boolean; isTried?: boolean }
 
-export const sideOf = (provider: Provider): 'local' | 'paid' =>
+export const sideOf = (provider: ModelProviderName): 'local' | 'paid' =>
   provider === 'local' ? 'local' : 'paid'
 
 /** `tried`: providers that have already failed for this request. */
 export const choose = (
   request: RoutingRequest,
   knowledge: ModelKnowledge,
-  tried: ReadonlySet<Provider> = new Set(),
-): Choice => {
+  tried: ReadonlySet<ModelProviderName> = new Set(),
+): RoutingChoice => {
   const preference = preferenceFor(request, knowledge)
   if (request.only)
     preference.order = preference.order.filter((one) => sideOf(one) === request.only)
-  const obstacles = new Map<Provider, Obstacle>()
+  const obstacles = new Map<ModelProviderName, Obstacle>()
   for (const provider of preference.order) {
     const obstacle = findObstacle(provider, request, knowledge, tried)
     if (!obstacle)
@@ -77,7 +77,7 @@ export const choose = (
   }
 }
 
-type Preference = { order: Provider[]; why: string }
+type Preference = { order: ModelProviderName[]; why: string }
 
 const preferenceFor = (
   { weight, localFailed, isPrivate }: RoutingRequest,
@@ -97,11 +97,11 @@ const preferenceFor = (
 
 const LOCAL = 'The local model'
 
-const titleOf = (provider: Provider, { cloud }: ModelKnowledge): string =>
+const titleOf = (provider: ModelProviderName, { cloud }: ModelKnowledge): string =>
   provider === cloud?.provider ? cloud.title : LOCAL
 
 const choiceOf = (
-  provider: Provider,
+  provider: ModelProviderName,
   { weight }: RoutingRequest,
   knowledge: ModelKnowledge,
 ): ModelChoice | undefined => {
@@ -113,10 +113,10 @@ const choiceOf = (
 }
 
 const findObstacle = (
-  provider: Provider,
+  provider: ModelProviderName,
   request: RoutingRequest,
   knowledge: ModelKnowledge,
-  tried: ReadonlySet<Provider>,
+  tried: ReadonlySet<ModelProviderName>,
 ): Obstacle | undefined => {
   if (tried.has(provider))
     return { why: `${titleOf(provider, knowledge)} has just failed.`, isTried: true }
@@ -153,7 +153,7 @@ const budgetSpentText = ({ span, limit = 0 }: PeriodState): string => {
 const explainChoice = (
   { why }: Preference,
   title: string,
-  obstacles: Map<Provider, Obstacle>,
+  obstacles: Map<ModelProviderName, Obstacle>,
 ): string => {
   const [obstacle] = obstacles.values()
   return obstacle
@@ -163,7 +163,7 @@ const explainChoice = (
 
 const noModelReason = (
   { order, why }: Preference,
-  obstacles: Map<Provider, Obstacle>,
+  obstacles: Map<ModelProviderName, Obstacle>,
   { isPrivate }: RoutingRequest,
   knowledge: ModelKnowledge,
 ): string => {
@@ -176,7 +176,7 @@ const noModelReason = (
     .join(' ')
 }
 
-const shortestWait = (obstacles: Map<Provider, Obstacle>): number | undefined => {
+const shortestWait = (obstacles: Map<ModelProviderName, Obstacle>): number | undefined => {
   const left = [...obstacles.values()].flatMap(({ leftMs }) => leftMs ?? [])
   return left.length > 0 ? Math.min(...left) : undefined
 }

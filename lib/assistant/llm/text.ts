@@ -3,10 +3,10 @@
  * the system prompt, so that everything before it stays cached. Tool names and ids are made valid
  * for both, because a conversation can switch models.
  */
-import type { Message, Prompt, ToolCall } from './types.ts'
+import type { ModelMessage, ModelToolCall, Prompt } from './types.ts'
 
 /** The messages, with `fresh` before the last user message. */
-export const withCurrentData = ({ system, messages }: Prompt): Message[] => {
+export const withCurrentData = ({ system, messages }: Prompt): ModelMessage[] => {
   const { fresh } = system
   const last = messages.findLastIndex(({ role }) => role === 'user')
   if (!fresh.trim()) return messages
@@ -35,4 +35,4 @@ export const validId = (id: string): string =>
   id.replace(/[^a-zA-Z0-9_-]/g, '_').slice(0, 64) || '_'
 
 /** The arguments as an object, also if they were invalid. */
-export const argumentsOf = ({ args }: ToolCall): Record<string, unknown> => args ?? {}
+export const argumentsOf = ({ args }: ModelToolCall): Record<string, unknown> => args ?? {}

@@ -2,16 +2,20 @@
  * Requests and answers of models, independent of the provider. An answer is a stream of parts that
  * ends with exactly one `done` or `failed`; before `done`, no part of it counts.
  */
-import type { Usage } from '../../base/model-usage.ts'
+import type { TokenUsage } from '../../base/model-usage.ts'
 
 /** `local`, or the name of a paid provider in `providers/registry.ts`. */
-export type Provider = string
+export type ModelProviderName = string
 
 /** `window`: context window in tokens. Undefined if unknown. */
-export type ModelChoice = { provider: Provider; model: string; window?: number | undefined }
+export type ModelChoice = {
+  provider: ModelProviderName
+  model: string
+  window?: number | undefined
+}
 
 /** `raw`: the arguments as the model wrote them. `args`: the parsed object, if valid. */
-export type ToolCall = {
+export type ModelToolCall = {
   id: string
   name: string
   raw: string
@@ -23,9 +27,9 @@ export type ToolCall = {
 export type ToolResult = { id: string; text: string; failed?: boolean | undefined }
 
 /** One message of a conversation. `results` answers the tool calls of the message before it. */
-export type Message =
+export type ModelMessage =
   | { role: 'user'; text: string }
-  | { role: 'assistant'; text: string; calls?: ToolCall[] | undefined }
+  | { role: 'assistant'; text: string; calls?: ModelToolCall[] | undefined }
   | { role: 'results'; results: ToolResult[] }
 
 /** `schema`: JSON schema of the arguments, always an object. */
@@ -37,7 +41,7 @@ export type ToolSpec = { name: string; description: string; schema: Record<strin
  */
 export type Prompt = {
   system: { stable: string; fresh: string }
-  messages: Message[]
+  messages: ModelMessage[]
   tools: ToolSpec[]
   /** The server of the local model holds its answer to this JSON schema. */
   answerSchema?: Record<string, unknown> | undefined
@@ -90,7 +94,7 @@ export type FailureKind =
   | 'garbled' // the answer was invalid or empty
   | 'aborted' // the caller cancelled
 
-export type Failure = {
+export type ModelFailure = {
   kind: FailureKind
   message: string
   retryAfterMs?: number | undefined
@@ -99,39 +103,46 @@ export type Failure = {
 }
 
 /** `repeated`: Jarvis cut the answer off, because the model was looping. `unknown`: the server named an end that Jarvis does not know. */
-export type Stop = 'end' | 'tools' | 'length' | 'declined' | 'paused' | 'repeated' | 'unknown'
+export type ModelStopReason =
+  | 'end'
+  | 'tools'
+  | 'length'
+  | 'declined'
+  | 'paused'
+  | 'repeated'
+  | 'unknown'
 
-export type Part =
+export type StreamPart =
   /** The chosen model and the reason. Sent before each attempt. */
   | { type: 'chosen'; choice: ModelChoice; reason: string }
   /** A longer wait, such as while the model is loading. */
   | { type: 'waiting'; message: string }
   | { type: 'text'; text: string }
   /** A tool call. It comes only with an answer that has ended, and that the model has not refused. */
-  | ({ type: 'tool' } & ToolCall)
+  | ({ type: 'tool' } & ModelToolCall)
   /** The answer starts over: discard all text and tool calls so far. */
   | { type: 'again'; reason: string }
   /** `usd` is null if the price is unknown. Not sent for calls without cost and text. */
   | {
       type: 'usage'
-      usage: Usage
+      usage: TokenUsage
       choice: ModelChoice
       usd: number | null
       firstMs?: number
       tookMs: number
     }
-  | { type: 'done'; stop: Stop }
-  | ({ type: 'failed' } & Failure)
+  | { type: 'done'; stop: ModelStopReason }
+  | ({ type: 'failed' } & ModelFailure)
 
 /** The parts that a provider yields. Model, price and times are added later. */
 export type RawPart =
   | { type: 'again'; reason: string }
   | { type: 'waiting'; message: string }
   | { type: 'text'; text: string }
-  | ({ type: 'tool' } & ToolCall)
-  | { type: 'usage'; usage: Usage }
-  | { type: 'done'; stop: Stop }
-  | ({ type: 'failed' } & Failure)
+  | ({ type: 'tool' } & ModelToolCall)
+  | { type: 'usage'; usage: TokenUsage }
+  | { type: 'done'; stop: ModelStopReason }
+  | ({ type: 'failed' } & ModelFailure)
 
 /** A model provider. `stream` never throws and ends with `done` or `failed`. */
 export type ModelProvider = {

@@ -11,9 +11,9 @@ import type { Requester } from '../../base/requester.ts'
 import type { PanelName } from '../../base/urls.ts'
 import type { Auth } from '../../safety/accounts/auth.ts'
 import type { ToolExecutor } from '../../tools/types.ts'
-import type { Names } from './prompts.ts'
+import type { CompletionNames } from './prompts.ts'
 import type { McpClient } from './server.ts'
-import { createSessions, type Session, type Sessions } from './sessions.ts'
+import { createSessions, type McpSession, type McpSessions } from './sessions.ts'
 import { createCalls } from './tool-calls.ts'
 
 export type McpOptions = {
@@ -27,7 +27,7 @@ export type McpOptions = {
   canBeRed(tool: string): boolean
   /** A panel as text, which can taint the caller. */
   panel(name: PanelName, caller: Requester): string
-  names(): Names
+  names(): CompletionNames
 }
 
 export type Mcp = {
@@ -36,7 +36,7 @@ export type Mcp = {
     request: Request,
     guest: McpClient & { caller: { token: { id: string } } },
   ): Promise<Response>
-  sessions: Pick<Sessions, 'list'>
+  sessions: Pick<McpSessions, 'list'>
   close(): Promise<void>
 }
 
@@ -44,7 +44,7 @@ export const createMcp = (options: McpOptions): Mcp => {
   const { auth, bus, log, tools } = options
   const call = createCalls(options)
 
-  const serve = async (session: () => Session | undefined) => {
+  const serve = async (session: () => McpSession | undefined) => {
     const { createMcpServer } = await import('./server.ts')
     return createMcpServer({
       ...options,

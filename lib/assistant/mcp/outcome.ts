@@ -4,7 +4,7 @@
  */
 
 import { paths } from '../../base/urls.ts'
-import type { Result } from '../../tools/types.ts'
+import type { ExecutorResult } from '../../tools/types.ts'
 import { actionUri } from './resources.ts'
 
 export type McpResult = {
@@ -14,7 +14,7 @@ export type McpResult = {
 }
 
 /** `base`: public address of the server, such as `https://jarvis.home:4000`. */
-export const toMcpResult = (result: Result, base: string): McpResult => {
+export const toMcpResult = (result: ExecutorResult, base: string): McpResult => {
   const { state, site, text, data, took, id, approval, error } = result
   const next = nextStep(result, base)
   const rule = error?.details?.rule
@@ -43,7 +43,10 @@ export const toMcpResult = (result: Result, base: string): McpResult => {
   }
 }
 
-const nextStep = ({ state, id, approval, error }: Result, base: string): string | undefined => {
+const nextStep = (
+  { state, id, approval, error }: ExecutorResult,
+  base: string,
+): string | undefined => {
   if (approval)
     return `A person must approve or deny it at ${base}${paths.approval(approval.id)}. Afterwards, call this tool again with the same arguments to get the outcome.`
   if (state === 'running')
@@ -53,7 +56,7 @@ const nextStep = ({ state, id, approval, error }: Result, base: string): string 
 }
 
 /** Every invalid argument on its own line. */
-const argumentErrors = ({ error }: Result): string[] =>
+const argumentErrors = ({ error }: ExecutorResult): string[] =>
   error?.kind === 'invalid'
     ? Object.entries(error.details ?? {})
         .filter(([name]) => name !== 'rule')

@@ -8,10 +8,10 @@ import { clean } from '../../base/log.ts'
 import { guestRef, type SiteId } from '../../base/sites.ts'
 import { nearest } from '../../base/suggest.ts'
 import type { PanelName } from '../../base/urls.ts'
-import { type Content, panelContent, type ResourceSource } from './resources.ts'
+import { panelContent, type ResourceContent, type ResourceSource } from './resources.ts'
 
 /** Names for arguments and their completion. */
-export type Names = {
+export type CompletionNames = {
   guests: readonly { vmid: number; site?: SiteId; name: string }[]
   nodes: readonly string[]
 }
@@ -23,7 +23,7 @@ type Prompt = {
   arguments: { name: string; description: string; required: true }[]
   panels: PanelName[]
   /** Valid values of the argument. */
-  values(names: Names): string[]
+  values(names: CompletionNames): string[]
   ask(value: string): string
 }
 
@@ -77,14 +77,14 @@ export const prompts = PROMPTS.map(({ name, title, description, arguments: args 
 
 type Message = {
   role: 'user'
-  content: { type: 'text'; text: string } | { type: 'resource'; resource: Content }
+  content: { type: 'text'; text: string } | { type: 'resource'; resource: ResourceContent }
 }
 
 /** Throws `not-found` for an unknown prompt and `invalid` for an unknown guest or node. */
 export const getPrompt = (
   name: string,
   args: Record<string, string>,
-  { names, shelf }: { names: Names; shelf: ResourceSource },
+  { names, shelf }: { names: CompletionNames; shelf: ResourceSource },
 ): { description: string; messages: Message[] } => {
   const prompt = findPrompt(name)
   const value = argumentValue(prompt, args, names)
@@ -101,7 +101,7 @@ export const getPrompt = (
 }
 
 /** Values that begin with the typed text; at most 100, the limit of MCP. */
-export const complete = (name: string, argument: string, typed: string, names: Names) => {
+export const complete = (name: string, argument: string, typed: string, names: CompletionNames) => {
   const prompt = findPrompt(name)
   const known = prompt.arguments.some((a) => a.name === argument) ? prompt.values(names) : []
   const fits = known.filter((v) => v.toLowerCase().startsWith(typed.toLowerCase()))
@@ -116,7 +116,11 @@ const findPrompt = (name: string): Prompt => {
   })
 }
 
-const argumentValue = (prompt: Prompt, args: Record<string, string>, names: Names): string => {
+const argumentValue = (
+  prompt: Prompt,
+  args: Record<string, string>,
+  names: CompletionNames,
+): string => {
   const [argument] = prompt.arguments
   if (!argument) return ''
   const asked = args[argument.name] ?? ''

@@ -41,10 +41,10 @@ export const resourceTemplates = [
   },
 ]
 
-export type Content = { uri: string; mimeType: string; text: string }
+export type ResourceContent = { uri: string; mimeType: string; text: string }
 
 /** Throws `not-found` for unknown resources. */
-export const readResource = (uri: string, source: ResourceSource): Content => {
+export const readResource = (uri: string, source: ResourceSource): ResourceContent => {
   const [, kind, name = ''] = /^jarvis:\/\/(panel|action)\/([\w-]{1,40})$/.exec(uri) ?? []
   if (kind === 'panel' && isPanel(name)) return panelContent(name, source)
   const action =
@@ -55,7 +55,7 @@ export const readResource = (uri: string, source: ResourceSource): Content => {
   })
 }
 
-export const panelContent = (name: PanelName, source: ResourceSource): Content => ({
+export const panelContent = (name: PanelName, source: ResourceSource): ResourceContent => ({
   uri: panelUri(name),
   mimeType: 'text/plain',
   text: source.panel(name),

@@ -11,12 +11,12 @@ import type { Log } from '../../base/log.ts'
 import type { Requester } from '../../base/requester.ts'
 import { isCore } from '../../tools/find-tools.ts'
 import { toolNamed, toolsForModel } from '../../tools/registry.ts'
-import type { Result, ToolExecutor } from '../../tools/types.ts'
+import type { ExecutorResult, ToolExecutor } from '../../tools/types.ts'
 import { repairArguments } from '../llm/arguments.ts'
 import { toMcpResult } from './outcome.ts'
-import { complete, getPrompt, type Names, prompts } from './prompts.ts'
+import { type CompletionNames, complete, getPrompt, prompts } from './prompts.ts'
 import { type ResourceSource, readResource, resources, resourceTemplates } from './resources.ts'
-import type { Call } from './tool-calls.ts'
+import type { McpCall } from './tool-calls.ts'
 import { toClientError } from './tool-calls.ts'
 import { describe } from './tool-schema.ts'
 
@@ -31,11 +31,11 @@ export type McpClient = {
 export type McpServerOptions = {
   version: string
   log: Log
-  call(call: Call): Promise<Result>
+  call(call: McpCall): Promise<ExecutorResult>
   canBeRed(tool: string): boolean
   schemaOf: ToolExecutor['schemaOf']
   resourceSource(caller: Requester): ResourceSource
-  names(): Names
+  names(): CompletionNames
   /** Called when a request of this session needs an approval. */
   onApprovalRequested?: ((approval: number) => void) | undefined
 }

@@ -14,7 +14,7 @@ import { limits, limitText } from '../../base/limits.ts'
 import type { Log } from '../../base/log.ts'
 import { createReplayStore } from './replay.ts'
 
-export type Session = {
+export type McpSession = {
   id: string
   /** Id of the token that opened it. */
   token: string
@@ -27,10 +27,10 @@ export type Session = {
   open: number
 }
 
-export type Sessions = {
+export type McpSessions = {
   /** Handles one request. `guest` is passed on to the request handlers. */
   handle(request: Request, from: { token: string; client: unknown }): Promise<Response>
-  list(): readonly Session[]
+  list(): readonly McpSession[]
   /** Closes sessions whose token was revoked. */
   prune(): void
   close(): Promise<void>
@@ -40,7 +40,7 @@ type Options = {
   clock: Clock
   log: Pick<Log, 'warn'>
   /** Creates the MCP server of a new session. */
-  serve(session: () => Session | undefined): Promise<Server>
+  serve(session: () => McpSession | undefined): Promise<Server>
   isValid(token: string): boolean
   limits?: { sessions: number; perToken: number } | undefined
 }
@@ -52,18 +52,18 @@ const RETRY_MS = seconds(2)
 /** Some clients open a new session for every run and never close it. */
 const LIMITS = { sessions: 100, perToken: 20 }
 
-export const createSessions = (options: Options): Sessions => {
+export const createSessions = (options: Options): McpSessions => {
   const { clock, log, limits = LIMITS } = options
-  const sessions = new Map<string, Session>()
+  const sessions = new Map<string, McpSession>()
   let closed = false
 
-  const end = async (session: Session) => {
+  const end = async (session: McpSession) => {
     sessions.delete(session.id)
     await session.server.close().catch((error) => {
       log.warn('mcp: cannot close a session', { reason: messageOf(error) })
     })
   }
-  const endAll = (which: (session: Session) => boolean) =>
+  const endAll = (which: (session: McpSession) => boolean) =>
     Promise.all([...sessions.values()].filter(which).map(end))
 
   let cancelCheck = () => {}
@@ -92,9 +92,9 @@ export const createSessions = (options: Options): Sessions => {
     const { WebStandardStreamableHTTPServerTransport: Transport } = await import(
       '@modelcontextprotocol/sdk/server/webStandardStreamableHttp.js'
     )
-    let session: Session | undefined
+    let session: McpSession | undefined
     const server = await options.serve(() => session)
-    const transport: Session['transport'] = new Transport({
+    const transport: McpSession['transport'] = new Transport({
       sessionIdGenerator: () => randomBytes(24).toString('base64url'),
       eventStore: createReplayStore(),
       enableJsonResponse: acceptsOnlyJson(request),
@@ -152,7 +152,7 @@ const acceptsOnlyJson = ({ headers }: Request): boolean =>
 
 /** The SDK parses a body of any depth and with any number of values. */
 const passOn = async (
-  transport: Session['transport'],
+  transport: McpSession['transport'],
   request: Request,
   client: unknown,
 ): Promise<Response> => {
@@ -192,7 +192,7 @@ const withoutNullParams = (body: string): string => {
   }
 }
 
-const isIdle = ({ open, usedAt }: Session, now: number) =>
+const isIdle = ({ open, usedAt }: McpSession, now: number) =>
   open === 0 && !isWithin(usedAt, IDLE_MS, now)
 
 const authOf = (client: unknown) => ({
@@ -200,7 +200,7 @@ const authOf = (client: unknown) => ({
 })
 
 /** Counts the response as open until it is complete or the client has disconnected. */
-const trackResponse = (response: Response, session: Session, clock: Clock): Response => {
+const trackResponse = (response: Response, session: McpSession, clock: Clock): Response => {
   if (!response.body) return response
   const through = new TransformStream()
   session.open += 1

@@ -8,14 +8,14 @@ import { AppError, toAppError } from '../../base/errors.ts'
 import type { Log } from '../../base/log.ts'
 import type { Requester } from '../../base/requester.ts'
 import { endedResult } from '../../tools/approval-flow.ts'
-import type { Result, ToolExecutor } from '../../tools/types.ts'
+import type { ExecutorResult, ToolExecutor } from '../../tools/types.ts'
 
 const PROGRESS_INTERVAL_MS = seconds(2)
 const POLL_INTERVAL_MS = seconds(1)
 /** Maximum wait; a migration may take hours. */
 const MAX_WAIT_MS = minutes(10)
 
-export type Call = {
+export type McpCall = {
   tool: string
   args: unknown
   caller: Requester
@@ -33,9 +33,9 @@ type Options = {
 
 export const createCalls = ({ tools, clock, log }: Options) => {
   const follow = async (
-    under: Result,
-    { caller, signal }: Pick<Call, 'caller' | 'signal'>,
-  ): Promise<Result> => {
+    under: ExecutorResult,
+    { caller, signal }: Pick<McpCall, 'caller' | 'signal'>,
+  ): Promise<ExecutorResult> => {
     const until = clock.monotonic() + MAX_WAIT_MS
     while (clock.monotonic() < until && !signal.aborted) {
       const action = tools.action(under.id!, { caller })
@@ -46,7 +46,7 @@ export const createCalls = ({ tools, clock, log }: Options) => {
   }
 
   /** Never rejects. Hides the details of internal errors. */
-  return async ({ tool, args, caller, signal, progress }: Call): Promise<Result> => {
+  return async ({ tool, args, caller, signal, progress }: McpCall): Promise<ExecutorResult> => {
     const since = clock.monotonic()
     const stopProgress =
       progress && repeat(clock, () => progress((clock.monotonic() - since) / 1000))

@@ -6,7 +6,7 @@
 import type { Db } from '../../base/db/db.ts'
 import { AppError } from '../../base/errors.ts'
 import type { Remembered } from '../../tools/memory/entries.ts'
-import { type Editor, type Entry, rememberable } from '../../tools/memory/entries.ts'
+import { type Editor, type MemoryEntry, rememberable } from '../../tools/memory/entries.ts'
 import { cleanText, findErrors, isKey, validateEntry } from './entry.ts'
 import type { Memory } from './memory.ts'
 import type { MemoryStore } from './store.ts'
@@ -24,7 +24,7 @@ type Options = {
 }
 
 export const createChanges = ({ db, store, now, onDeleted }: Options) => {
-  const requireEntry = (id: number): Entry => {
+  const requireEntry = (id: number): MemoryEntry => {
     const entry = Number.isSafeInteger(id) ? store.findCurrent(id) : undefined
     if (entry) return entry
     throw new AppError('not-found', 'This memory entry does not exist.', {
@@ -35,11 +35,11 @@ export const createChanges = ({ db, store, now, onDeleted }: Options) => {
     id: number,
     what: string,
     params: (string | number | null | undefined)[],
-  ): Entry => {
+  ): MemoryEntry => {
     db.run(`update memories set ${what} where id = ?`, [...params, id])
     return store.find(id)!
   }
-  const confirm = (old: Entry, confidence: number): Entry =>
+  const confirm = (old: MemoryEntry, confidence: number): MemoryEntry =>
     update(
       old.id,
       'checked_at = ?, confidence = max(confidence, ?), expires_at = ?',
@@ -169,7 +169,7 @@ export const createChanges = ({ db, store, now, onDeleted }: Options) => {
 }
 
 /** Throws `conflict` if a machine tries to change an entry that a person has pinned. */
-const requireMayChange = (entry: Entry, who: Editor) => {
+const requireMayChange = (entry: MemoryEntry, who: Editor) => {
   if (!entry.pinned || who.kind === 'person') return
   throw new AppError('conflict', `${entry.pinned.by} pinned this entry.`, {
     next: 'Only a person can change pinned entries.',

@@ -8,7 +8,7 @@ import type { Db } from '../../base/db/db.ts'
 import { messageOf } from '../../base/errors.ts'
 import { dateTime } from '../../base/format.ts'
 import type { Log } from '../../base/log.ts'
-import type { Entry } from '../../tools/memory/entries.ts'
+import type { MemoryEntry } from '../../tools/memory/entries.ts'
 import { CHECKED, MAX_TEXT, mayBeInvented, plainText } from './entry.ts'
 import type { MemoryStore } from './store.ts'
 
@@ -59,7 +59,7 @@ const consolidate = async (options: Options): Promise<Consolidated> => {
   return { ...total, summaries: seen.size }
 }
 
-type Group = { key: string; tainted: boolean; entries: Entry[] }
+type Group = { key: string; tainted: boolean; entries: MemoryEntry[] }
 
 /** Groups by month, taint and evidence, oldest first. */
 const groupsOf = ({ db, store, clock, timeZone }: Options): Group[] => {
@@ -87,7 +87,7 @@ const combine = async (
   options: Options,
   key: string,
   tainted: boolean,
-  entries: Entry[],
+  entries: MemoryEntry[],
 ): Promise<number> => {
   const { db, store } = options
   const before = store.findByKey('summary', SUBJECT, key)
@@ -120,7 +120,10 @@ const combine = async (
   })
 }
 
-const isUntouched = (store: MemoryStore, { id, text, tainted, expiresAt }: Entry): boolean => {
+const isUntouched = (
+  store: MemoryStore,
+  { id, text, tainted, expiresAt }: MemoryEntry,
+): boolean => {
   const now = store.find(id)
   return (
     now !== undefined &&

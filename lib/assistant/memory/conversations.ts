@@ -2,11 +2,11 @@
 
 import type { Db } from '../../base/db/db.ts'
 import { AppError } from '../../base/errors.ts'
-import type { Entry } from '../../tools/memory/entries.ts'
+import type { MemoryEntry } from '../../tools/memory/entries.ts'
 import { CHECKED, cleanText, isSubject } from './entry.ts'
 import type { MemoryStore } from './store.ts'
 
-export type Conversation = {
+export type RememberedConversation = {
   /** Id of the conversation: letters, digits, `-`, `_`. */
   conversation: string | number
   title: string
@@ -26,8 +26,8 @@ const subjectOf = (conversation: string | number): string => {
 
 export const keepConversation = (
   { db, store, now }: { db: Db; store: MemoryStore; now: () => number },
-  conversation: Conversation,
-): Entry => {
+  conversation: RememberedConversation,
+): MemoryEntry => {
   const about = subjectOf(conversation.conversation)
   const text = cleanText(
     conversation.title ? `${conversation.title}: ${conversation.text}` : conversation.text,
@@ -59,12 +59,12 @@ export const keepConversation = (
 }
 
 /** A cause and its cure. `key` tells several of one conversation apart. */
-export type Outcome = Omit<Conversation, 'title'> & { key: string }
+export type RememberedOutcome = Omit<RememberedConversation, 'title'> & { key: string }
 
 /** Text of others never becomes an outcome: it is kept as a tainted summary. */
 export const keepOutcome = (
   { db, store }: { db: Db; store: MemoryStore },
-  { conversation, text, tainted, ...outcome }: Outcome,
+  { conversation, text, tainted, ...outcome }: RememberedOutcome,
 ): void => {
   const key = `${outcome.key}${CHECKED}`
   const about = subjectOf(conversation)

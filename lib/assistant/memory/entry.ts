@@ -1,14 +1,19 @@
 /** The format of memory entries, and their validation. */
 import { AppError } from '../../base/errors.ts'
 import { clean } from '../../base/log.ts'
-import { type Entry, type NewEntry, rememberable, type Tier } from '../../tools/memory/entries.ts'
+import {
+  type MemoryEntry,
+  type MemoryTier,
+  type NewEntry,
+  rememberable,
+} from '../../tools/memory/entries.ts'
 import { tiers } from './tiers.ts'
 
 /** Ends the key of what Jarvis writes about conversations, since it keeps only answers with evidence. */
 export const CHECKED = '.checked'
 
 /** Version 0.2 and older kept every answer of a model. Pinning or editing vouches for an entry. */
-export const mayBeInvented = (e: Entry): boolean =>
+export const mayBeInvented = (e: MemoryEntry): boolean =>
   e.madeBy === 'jarvis' &&
   e.about?.startsWith('conversation') === true &&
   !e.key?.endsWith(CHECKED) &&
@@ -66,16 +71,16 @@ export const validateEntry = (e: NewEntry) => {
   }
 }
 
-export const findErrors = ({ about, key }: Pick<Entry, 'about' | 'key'>) => ({
+export const findErrors = ({ about, key }: Pick<MemoryEntry, 'about' | 'key'>) => ({
   ...(about !== undefined &&
     !isSubject(about) && { about: 'expected a subject such as guest/303' }),
   ...(key !== undefined && !isKey(key) && { key: 'expected a short word such as ip' }),
   ...(key !== undefined && about === undefined && { about: 'a key needs a subject: guest/303' }),
 })
 
-export type Row = {
+export type MemoryRow = {
   id: number
-  tier: Tier
+  tier: MemoryTier
   text: string
   about: string | null
   key: string | null
@@ -98,7 +103,7 @@ export type Row = {
   replaced_by: number | null
 }
 
-export const decodeEntry = (r: Row, now: number): Entry => {
+export const decodeEntry = (r: MemoryRow, now: number): MemoryEntry => {
   const { verifyMs } = tiers[r.tier]
   return {
     id: r.id,

@@ -3,7 +3,7 @@
  * Untrusted entries are separate, as JSON with their source.
  */
 import { dateTime, percent } from '../../base/format.ts'
-import type { Entry, Tier } from '../../tools/memory/entries.ts'
+import type { MemoryEntry, MemoryTier } from '../../tools/memory/entries.ts'
 import { tierNames, tiers } from './tiers.ts'
 
 const HEAD = '# Memory'
@@ -16,21 +16,25 @@ export const tokensOf = (text: string): number =>
 export const bytesIn = (tokens: number): number => tokens * BYTES_PER_TOKEN
 
 /** All entries as Markdown, sorted by tier and age. */
-export const renderEntries = (entries: readonly Entry[], timeZone: string): string => {
+export const renderEntries = (entries: readonly MemoryEntry[], timeZone: string): string => {
   if (entries.length === 0) return `${HEAD}\n\n${NOTHING}\n`
   const trusted = entries.filter((e) => !e.tainted)
   const blocks = tierNames.flatMap((tier) => renderTier(tier, trusted, timeZone))
   return `${[HEAD, ...blocks, ...renderUntrusted(entries, timeZone)].join('\n\n')}\n`
 }
 
-const renderTier = (tier: Tier, entries: readonly Entry[], timeZone: string): string[] => {
+const renderTier = (
+  tier: MemoryTier,
+  entries: readonly MemoryEntry[],
+  timeZone: string,
+): string[] => {
   const lines = sortById(entries.filter((e) => e.tier === tier)).map((e) =>
     renderEntry(e, timeZone),
   )
   return lines.length === 0 ? [] : [`## ${tiers[tier].title}\n\n${lines.join('\n')}`]
 }
 
-const renderUntrusted = (entries: readonly Entry[], timeZone: string): string[] => {
+const renderUntrusted = (entries: readonly MemoryEntry[], timeZone: string): string[] => {
   const lines = sortById(entries.filter((e) => e.tainted)).map((e) =>
     renderUntrustedEntry(e, timeZone),
   )
@@ -42,7 +46,7 @@ const renderUntrusted = (entries: readonly Entry[], timeZone: string): string[] 
  * The number of bytes that an entry adds to the file, at most. `has` contains the sections that
  * already exist.
  */
-export const bytesAdded = (e: Entry, sections: Set<string>, timeZone: string): number => {
+export const bytesAdded = (e: MemoryEntry, sections: Set<string>, timeZone: string): number => {
   const block = e.tainted ? 'tainted' : e.tier
   const { title, what } = tiers[e.tainted ? 'untrusted' : e.tier]
   const heading = sections.has(block) ? '' : `\n\n## ${title}\n\n${e.tainted ? `${what}\n\n` : ''}`
@@ -52,13 +56,13 @@ export const bytesAdded = (e: Entry, sections: Set<string>, timeZone: string): n
   return Buffer.byteLength(`${first}${heading}${line}\n`, 'utf8')
 }
 
-const sortById = (entries: readonly Entry[]) => entries.toSorted((a, b) => a.id - b.id)
+const sortById = (entries: readonly MemoryEntry[]) => entries.toSorted((a, b) => a.id - b.id)
 
 /** The number in front keeps the text from starting a heading or a list. */
-const renderEntry = (e: Entry, timeZone: string): string =>
+const renderEntry = (e: MemoryEntry, timeZone: string): string =>
   `- (${e.id}) ${e.about ? `${e.about}${e.key ? ` ${e.key}` : ''}: ` : ''}${disarm(e.text)} [${remarks(e, timeZone)}]`
 
-const remarks = (e: Entry, timeZone: string): string =>
+const remarks = (e: MemoryEntry, timeZone: string): string =>
   [
     disarm(e.source),
     day(e.edited?.at ?? e.madeAt, timeZone),
@@ -68,7 +72,7 @@ const remarks = (e: Entry, timeZone: string): string =>
   ].join(', ')
 
 /** As JSON, so that the text cannot close its own quotes. */
-const renderUntrustedEntry = (e: Entry, timeZone: string): string =>
+const renderUntrustedEntry = (e: MemoryEntry, timeZone: string): string =>
   `- (${e.id}) ${disarm(
     JSON.stringify({
       source: e.source,

@@ -6,24 +6,24 @@ import type { Clock } from '../../base/clock.ts'
 import type { Db } from '../../base/db/db.ts'
 import { messageOf } from '../../base/errors.ts'
 import type { Log } from '../../base/log.ts'
-import type { Editor, Entry, MemoryOfTools, Tier } from '../../tools/memory/entries.ts'
+import type { Editor, MemoryEntry, MemoryOfTools, MemoryTier } from '../../tools/memory/entries.ts'
 import { ADVICE, createChanges } from './changes.ts'
 import { type Consolidated, createConsolidate, type Summarise } from './consolidate.ts'
 import {
-  type Conversation,
   dropConversation,
   keepConversation,
   keepOutcome,
-  type Outcome,
+  type RememberedConversation,
+  type RememberedOutcome,
 } from './conversations.ts'
 import { mayBeInvented } from './entry.ts'
 import { renderEntries } from './markdown.ts'
 import { candidates, fitBudget, type Recall, type Recalled, search, withPassage } from './recall.ts'
-import { createMemoryStore, type Page } from './store.ts'
+import { createMemoryStore, type MemoryPaging } from './store.ts'
 import { tierNames, tiers, UNDO_MS } from './tiers.ts'
 import { forgottenUntil } from './traces.ts'
 
-export type Change = {
+export type MemoryEdit = {
   text?: string | undefined
   about?: string | undefined
   key?: string | undefined
@@ -31,40 +31,40 @@ export type Change = {
 
 export type Memory = MemoryOfTools & {
   /** Only for people. Tainted entries stay tainted. Throws `not-found`, `invalid`, `conflict`. */
-  edit(id: number, change: Change, who: Editor): Entry
+  edit(id: number, change: MemoryEdit, who: Editor): MemoryEntry
   /**
    * Pinned entries are always recalled, never expire, and cannot be changed by machines. Throws
    * `conflict` for tainted ones.
    */
-  pin(id: number, who: Editor): Entry
-  unpin(id: number, who: Editor): Entry
+  pin(id: number, who: Editor): MemoryEntry
+  unpin(id: number, who: Editor): MemoryEntry
   /** Confirms that the entry is still correct. */
-  verify(id: number, who: Editor): Entry
+  verify(id: number, who: Editor): MemoryEntry
   /**
    * Restores a deleted entry within 10 minutes. Throws `not-found`, or `conflict` if a newer entry
    * has replaced it.
    */
-  restore(id: number): Entry
+  restore(id: number): MemoryEntry
   /** The entries that it has replaced, newest first. */
-  replacedBy(id: number): Entry[]
+  replacedBy(id: number): MemoryEntry[]
   /** Newest first. */
-  list(page: Page): Entry[]
+  list(page: MemoryPaging): MemoryEntry[]
   /** All current entries, by tier, newest first. */
-  listAll(): Entry[]
-  counts(): Record<Tier, number>
+  listAll(): MemoryEntry[]
+  counts(): Record<MemoryTier, number>
   /** Deleted entries that can be restored, newest first. */
-  forgotten(): Entry[]
+  forgotten(): MemoryEntry[]
   /** Entries for a prompt, as Markdown, with their taint. Counts as a use. */
   recall(question: string, request: Recall): Recalled
   /** These entries as Markdown, or all of them. Same format as `recall`. */
-  asMarkdown(entries?: readonly Entry[]): string
+  asMarkdown(entries?: readonly MemoryEntry[]): string
   /** Stops a suggestion with this key, such as `backup-missing/guest/303`. */
-  dismiss(advice: string, who: Editor): Entry
+  dismiss(advice: string, who: Editor): MemoryEntry
   isDismissed(advice: string): boolean
   /** Creates or updates the entry of a conversation. */
-  keepConversation(said: Conversation): Entry
+  keepConversation(said: RememberedConversation): MemoryEntry
   /** Keeps a cause and its cure longer than their conversation. */
-  keepOutcome(outcome: Outcome): void
+  keepOutcome(outcome: RememberedOutcome): void
   /** What the conversation said up to this time (ms) was forgotten and must not be kept again. */
   forgottenUntil(conversation: number): number
   dropConversation(conversation: string | number): boolean
@@ -120,7 +120,7 @@ export const createMemory = (options: MemoryOptions): Memory => {
     const all = candidates(store, question, now()).filter(
       (e) => (tainted || !e.tainted) && !mayBeInvented(e) && !without?.(e),
     )
-    const isStanding = (e: Entry) => e.pinned || tiers[e.tier].isAlwaysRecalled
+    const isStanding = (e: MemoryEntry) => e.pinned || tiers[e.tier].isAlwaysRecalled
     const standing = fitBudget(all.filter(isStanding), standingTokens, timeZone)
     const best = all.slice(0, MAX_RECALLED).map((entry) => withPassage(entry, question))
     const ranked = new Set([...standing.entries, ...best])
@@ -130,7 +130,7 @@ export const createMemory = (options: MemoryOptions): Memory => {
     return { ...recalled, tainted: untrusted !== undefined, taintedBy: untrusted?.source }
   }
   /** A database error, such as a full disk, must not prevent the recall. */
-  const recordUse = (entries: readonly Entry[]) => {
+  const recordUse = (entries: readonly MemoryEntry[]) => {
     try {
       if (entries.length > 0) store.recordUse(entries.map((e) => e.id))
     } catch (error) {
@@ -178,7 +178,7 @@ export const createMemory = (options: MemoryOptions): Memory => {
     close: () => cancelPurge(),
   }
 
-  function listAll(): Entry[] {
+  function listAll(): MemoryEntry[] {
     return tierNames.flatMap((tier) => store.list({ tier, limit: tiers[tier].maxEntries }))
   }
 }

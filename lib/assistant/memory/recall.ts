@@ -4,7 +4,7 @@
  * FTS5 operator.
  */
 import { days } from '../../base/clock.ts'
-import type { Entry } from '../../tools/memory/entries.ts'
+import type { MemoryEntry } from '../../tools/memory/entries.ts'
 import { bytesAdded, bytesIn, renderEntries, tokensOf } from './markdown.ts'
 import type { MemoryStore } from './store.ts'
 import { tiers } from './tiers.ts'
@@ -17,12 +17,12 @@ export type Recall = {
   /** False leaves out tainted entries. Default: true. */
   tainted?: boolean | undefined
   /** Returns true for entries that the caller may not see. */
-  without?: ((entry: Entry) => boolean) | undefined
+  without?: ((entry: MemoryEntry) => boolean) | undefined
 }
 
 export type Recalled = {
   /** Best match first. */
-  entries: Entry[]
+  entries: MemoryEntry[]
   /** An entry contains text written by others, so the reading context becomes tainted. */
   tainted: boolean
   /** The source of that text, for `taint`. */
@@ -69,7 +69,7 @@ export const ftsQuery = (question: string): string =>
     .map((w) => `"${w.slice(0, 40)}"${w.length > 3 && /^[\p{L}\p{M}]+$/u.test(w) ? '*' : ''}`)
     .join(' OR ')
 
-type Match = { entry: Entry; score: number }
+type Match = { entry: MemoryEntry; score: number }
 
 /** Entries that match the question, best first. */
 export const search = (
@@ -77,7 +77,7 @@ export const search = (
   question: string,
   now: number,
   limit: number,
-): Entry[] => {
+): MemoryEntry[] => {
   const match = ftsQuery(question)
   if (!match) return []
   return store
@@ -89,7 +89,7 @@ export const search = (
 }
 
 /** Matching entries, plus those that are always recalled, best first. */
-export const candidates = (store: MemoryStore, question: string, now: number): Entry[] => {
+export const candidates = (store: MemoryStore, question: string, now: number): MemoryEntry[] => {
   const match = ftsQuery(question)
   const found = new Map<number, Match>()
   for (const entry of store.listAlwaysRecalled(MAX_CANDIDATES))
@@ -102,7 +102,7 @@ export const candidates = (store: MemoryStore, question: string, now: number): E
 const MAX_PASSAGE = 800
 
 /** A whole summary is larger than the budget of a prompt, so it gives the part that matches. */
-export const withPassage = (entry: Entry, question: string): Entry => {
+export const withPassage = (entry: MemoryEntry, question: string): MemoryEntry => {
   const { text, tier, pinned } = entry
   const isSummary = tier === 'conversation' || tier === 'summary'
   if (!isSummary || pinned || text.length <= MAX_PASSAGE) return entry
@@ -121,7 +121,7 @@ const byScore = (a: Match, b: Match) => b.score - a.score || b.entry.id - a.entr
  * bm25 has no upper limit, and is almost zero for words that occur in half of all entries. So it is
  * scaled to 0 to 1, and any match adds a fixed amount. Recency counts second, then the tier.
  */
-const scoreOf = (e: Entry, rank: number | undefined, now: number): number => {
+const scoreOf = (e: MemoryEntry, rank: number | undefined, now: number): number => {
   const bm25 = rank === undefined ? 0 : Math.max(0, -rank)
   const relevance = rank === undefined ? 0 : 0.25 + bm25 / (bm25 + 2)
   const age = Math.max(0, now - Math.max(e.madeAt, e.edited?.at ?? 0, e.checkedAt))
@@ -139,7 +139,11 @@ const scoreOf = (e: Entry, rank: number | undefined, now: number): number => {
  * As many entries as fit into the budget, best first. A smaller one may follow one that is too
  * large.
  */
-export const fitBudget = (entries: readonly Entry[], budgetTokens: number, timeZone: string) => {
+export const fitBudget = (
+  entries: readonly MemoryEntry[],
+  budgetTokens: number,
+  timeZone: string,
+) => {
   const sections = new Set<string>()
   let left = bytesIn(budgetTokens)
   const kept = entries.filter((entry) => {

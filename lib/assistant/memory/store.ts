@@ -2,17 +2,20 @@
 
 import type { Db } from '../../base/db/db.ts'
 import { AppError } from '../../base/errors.ts'
-import type { Entry, Tier } from '../../tools/memory/entries.ts'
-import { decodeEntry, type Row } from './entry.ts'
+import type { MemoryEntry, MemoryTier } from '../../tools/memory/entries.ts'
+import { decodeEntry, type MemoryRow } from './entry.ts'
 import { REPLACED_RETENTION_MS, tierNames, tiers, UNDO_MS } from './tiers.ts'
 
-export type NewRow = Pick<Entry, 'text' | 'about' | 'key' | 'source' | 'confidence' | 'tainted'> & {
-  tier: Tier
+export type NewRow = Pick<
+  MemoryEntry,
+  'text' | 'about' | 'key' | 'source' | 'confidence' | 'tainted'
+> & {
+  tier: MemoryTier
   madeBy: string
 }
 
-export type Page = {
-  tier?: Tier | undefined
+export type MemoryPaging = {
+  tier?: MemoryTier | undefined
   /** Only entries with a smaller id. */
   listReplaced?: number | undefined
   limit: number
@@ -27,14 +30,15 @@ export const IS_CURRENT = `m.forgotten_at is null and m.replaced_at is null and
   (m.expires_at is null or m.expires_at > ?1 or m.pinned_at is not null or m.tier in (${summarisedTiers}))`
 
 export const createMemoryStore = ({ db, now }: { db: Db; now: () => number }) => {
-  const decode = (row: Row | undefined): Entry | undefined => row && decodeEntry(row, now())
-  const decodeAll = (rows: Row[]): Entry[] => rows.map((row) => decodeEntry(row, now()))
-  const expiryOf = (tier: Tier): number | null => {
+  const decode = (row: MemoryRow | undefined): MemoryEntry | undefined =>
+    row && decodeEntry(row, now())
+  const decodeAll = (rows: MemoryRow[]): MemoryEntry[] => rows.map((row) => decodeEntry(row, now()))
+  const expiryOf = (tier: MemoryTier): number | null => {
     const { lifetimeMs } = tiers[tier]
     return lifetimeMs === undefined ? null : now() + lifetimeMs
   }
 
-  const makeRoom = (tier: Tier) => {
+  const makeRoom = (tier: MemoryTier) => {
     const { maxEntries: most, whenFull: full, title } = tiers[tier]
     const count = (where: string, ...params: number[]) =>
       db.first<{ n: number }>(`select count(*) n from memories m where m.tier = ?2 and ${where}`, [
@@ -69,7 +73,7 @@ export const createMemoryStore = ({ db, now }: { db: Db; now: () => number }) =>
   return {
     expiryOf,
     /** Call inside a transaction. Throws `conflict` if the tier is full. */
-    insert(row: NewRow): Entry {
+    insert(row: NewRow): MemoryEntry {
       makeRoom(row.tier)
       const { id } = db.run(
         `insert into memories (tier, text, about, key, source, confidence, tainted, made_at, made_by,
@@ -92,72 +96,72 @@ export const createMemoryStore = ({ db, now }: { db: Db; now: () => number }) =>
     },
     /** Also finds deleted and replaced entries. */
     find: (id: number) =>
-      decode(db.first<Row>('select * from memories where id = ?', [Math.trunc(id)])),
+      decode(db.first<MemoryRow>('select * from memories where id = ?', [Math.trunc(id)])),
     findCurrent: (id: number) =>
       decode(
-        db.first<Row>(`select m.* from memories m where m.id = ?2 and ${IS_CURRENT}`, [
+        db.first<MemoryRow>(`select m.* from memories m where m.id = ?2 and ${IS_CURRENT}`, [
           now(),
           Math.trunc(id),
         ]),
       ),
     /** The current entry for a subject and key. */
-    findByKey: (tier: Tier, about: string, key: string) =>
+    findByKey: (tier: MemoryTier, about: string, key: string) =>
       decode(
-        db.first<Row>(
+        db.first<MemoryRow>(
           `select * from memories where tier = ? and about = ? and key = ?
              and forgotten_at is null and replaced_at is null`,
           [tier, about, key],
         ),
       ),
     /** An entry without a key that has the same subject and text. */
-    findSame: (tier: Tier, about: string | undefined, text: string) =>
+    findSame: (tier: MemoryTier, about: string | undefined, text: string) =>
       decode(
-        db.first<Row>(
+        db.first<MemoryRow>(
           `select m.* from memories m where m.tier = ?2 and m.about is ?3 and m.key is null
              and m.text = ?4 and ${IS_CURRENT}`,
           [now(), tier, about, text],
         ),
       ),
     /** Newest first. */
-    list: ({ tier, listReplaced, limit }: Page): Entry[] =>
+    list: ({ tier, listReplaced, limit }: MemoryPaging): MemoryEntry[] =>
       decodeAll(
-        db.all<Row>(
+        db.all<MemoryRow>(
           `select m.* from memories m where (?2 is null or m.tier = ?2) and m.id < ?3 and ${IS_CURRENT}
            order by m.id desc limit ?4`,
           [now(), tier, listReplaced ?? Number.MAX_SAFE_INTEGER, limit],
         ),
       ),
     /** Entries that are always recalled: pinned ones, and those of certain tiers. */
-    listAlwaysRecalled: (limit: number): Entry[] =>
+    listAlwaysRecalled: (limit: number): MemoryEntry[] =>
       decodeAll(
-        db.all<Row>(
+        db.all<MemoryRow>(
           `select m.* from memories m where (m.pinned_at is not null or m.tier in (${alwaysRecalled}))
              and ${IS_CURRENT} order by m.pinned_at is null, m.id desc limit ?2`,
           [now(), limit],
         ),
       ),
     /** Best match first, ranked by FTS5 (smaller is better). `match` is an FTS5 query. */
-    search: (match: string, limit: number): { entry: Entry; rank: number }[] =>
+    search: (match: string, limit: number): { entry: MemoryEntry; rank: number }[] =>
       db
-        .all<Row & { rank: number }>(
+        .all<MemoryRow & { rank: number }>(
           `select m.*, bm25(memories_words, 1.0, 2.0) rank
            from memories_words join memories m on m.id = memories_words.rowid
            where memories_words match ?2 and ${IS_CURRENT} order by rank limit ?3`,
           [now(), match, limit],
         )
         .map(({ rank, ...row }) => ({ entry: decodeEntry(row, now()), rank })),
-    counts(): Record<Tier, number> {
-      const rows = db.all<{ tier: Tier; n: number }>(
+    counts(): Record<MemoryTier, number> {
+      const rows = db.all<{ tier: MemoryTier; n: number }>(
         `select m.tier, count(*) n from memories m where ${IS_CURRENT} group by m.tier`,
         [now()],
       )
-      const none = Object.fromEntries(tierNames.map((t) => [t, 0])) as Record<Tier, number>
+      const none = Object.fromEntries(tierNames.map((t) => [t, 0])) as Record<MemoryTier, number>
       return Object.assign(none, Object.fromEntries(rows.map((r) => [r.tier, r.n])))
     },
     /** Entries that can still be restored, newest first. */
-    forgotten: (): Entry[] =>
+    forgotten: (): MemoryEntry[] =>
       decodeAll(
-        db.all<Row>(
+        db.all<MemoryRow>(
           'select * from memories where forgotten_at > ? order by forgotten_at desc, id desc limit 50',
           [now() - UNDO_MS],
         ),
@@ -166,9 +170,9 @@ export const createMemoryStore = ({ db, now }: { db: Db; now: () => number }) =>
     forgottenSince: (): number | undefined =>
       db.first<{ at: number | null }>('select min(forgotten_at) at from memories')?.at ?? undefined,
     /** The entries that it has replaced, newest first. */
-    listReplaced: ({ id, tier, about, key }: Entry): Entry[] =>
+    listReplaced: ({ id, tier, about, key }: MemoryEntry): MemoryEntry[] =>
       decodeAll(
-        db.all<Row>(
+        db.all<MemoryRow>(
           `select * from memories where tier = ? and about is ? and key is ? and id <> ?
              and key is not null and replaced_at is not null order by id desc limit 20`,
           [tier, about, key, id],

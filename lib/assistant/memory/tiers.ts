@@ -3,9 +3,9 @@
  * preferences of the operator stay until they are deleted.
  */
 import { days, hours } from '../../base/clock.ts'
-import type { Rememberable, Tier } from '../../tools/memory/entries.ts'
+import type { MemoryTier, Rememberable } from '../../tools/memory/entries.ts'
 
-export type TierRule = {
+export type MemoryTierRule = {
   title: string
   /** What belongs into this tier. */
   what: string
@@ -29,7 +29,7 @@ export type TierRule = {
 }
 
 /** In display order. */
-export const tiers: Record<Tier, TierRule> = {
+export const tiers: Record<MemoryTier, MemoryTierRule> = {
   preference: {
     title: 'Preferences',
     what: 'How you want things done.',
@@ -96,10 +96,10 @@ export const tiers: Record<Tier, TierRule> = {
   },
 }
 
-export const tierNames = Object.keys(tiers) as Tier[]
+export const tierNames = Object.keys(tiers) as MemoryTier[]
 
 /** Entries from a tainted context are always untrusted. */
-export const tierFor = (wanted: Rememberable, tainted: boolean): Tier =>
+export const tierFor = (wanted: Rememberable, tainted: boolean): MemoryTier =>
   tainted ? 'untrusted' : wanted
 
 /** How long a deleted entry can be restored. */

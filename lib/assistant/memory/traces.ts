@@ -1,6 +1,6 @@
 /** Forgets what Jarvis has written itself about a forgotten entry: summaries and outcomes. */
 import type { Db } from '../../base/db/db.ts'
-import type { Editor, Entry } from '../../tools/memory/entries.ts'
+import type { Editor, MemoryEntry } from '../../tools/memory/entries.ts'
 import { usefulWords } from './recall.ts'
 
 /** A passage repeats an entry if it has this share of its words. Models rephrase. */
@@ -12,10 +12,10 @@ const repeats = (text: string, words: ReadonlySet<string>): boolean => {
   return all.some((word, i) => words.has(word) && new Set(passageAt(i)).size >= SHARE * words.size)
 }
 
-const causeOf = ({ id }: Entry) => `the deletion of entry ${id}`
+const causeOf = ({ id }: MemoryEntry) => `the deletion of entry ${id}`
 
 /** Call in the transaction that has forgotten the entry. Machines leave pinned entries alone. */
-export const forgetTraces = (db: Db, entry: Entry, who: Editor, now: number): void => {
+export const forgetTraces = (db: Db, entry: MemoryEntry, who: Editor, now: number): void => {
   const words = new Set(usefulWords(entry.text))
   const written = db.all<{ id: number; text: string; about: string }>(
     `select id, text, about from memories
@@ -38,7 +38,7 @@ export const forgetTraces = (db: Db, entry: Entry, who: Editor, now: number): vo
 }
 
 /** Leaves out those that a newer summary has replaced. */
-export const restoreTraces = (db: Db, entry: Entry): void =>
+export const restoreTraces = (db: Db, entry: MemoryEntry): void =>
   void db.run(
     'update or ignore memories set forgotten_at = null, forgotten_by = null where forgotten_by = ?',
     [causeOf(entry)],

@@ -9,9 +9,9 @@ import type { Course } from '../../incidents/repairs/course.ts'
 import { inputOf, type RunbookPlan } from '../../incidents/repairs/plan.ts'
 import type { Incident } from '../../incidents/store.ts'
 import type { Announced } from './announced.ts'
-import type { Answers } from './answers.ts'
+import type { IncidentAnswers } from './answers.ts'
 import type { Offers } from './offers.ts'
-import type { PlanOptions } from './plans.ts'
+import type { RunbookPlanOptions } from './plans.ts'
 
 export type Announcer = {
   /** Makes, keeps or takes back the announcement of an incident. Returns whether its course has changed. */
@@ -21,9 +21,9 @@ export type Announcer = {
   close(): void
 }
 
-type Options = Pick<PlanOptions, 'choiceOf'> & {
+type Options = Pick<RunbookPlanOptions, 'choiceOf'> & {
   announced: Announced
-  answers: Answers
+  answers: IncidentAnswers
   offers: Pick<Offers, 'mayRunUnanswered' | 'whyNotUnanswered'>
   incidents: Pick<Incidents, 'isOnHold' | 'repairsMuted' | 'active' | 'mutes'>
   bus: Pick<Bus<Events>, 'emit' | 'on'>

@@ -8,7 +8,7 @@ import type { Incident } from '../../incidents/store.ts'
 
 type Answered = Pick<Incident, 'id' | 'object'>
 
-export type Answers = {
+export type IncidentAnswers = {
   /** The answer counts for these steps, and for all that the incident comes to offer. */
   add(incident: Answered, steps?: readonly ToolStep[]): void
   /** True if the incident has had an answer, or one of these changes has had one in an earlier incident. */
@@ -25,12 +25,18 @@ const listSubjects = ({ id, object }: Answered, steps: readonly ToolStep[]): str
     .map((change) => `change ${change} of ${object}`),
 ]
 
-export const createAnswers = ({ db, clock }: { db: Db; clock: Pick<Clock, 'now'> }): Answers => {
+export const createAnswers = ({
+  db,
+  clock,
+}: {
+  db: Db
+  clock: Pick<Clock, 'now'>
+}): IncidentAnswers => {
   const rows = db.all<{ subject: string }>('select subject from answered_repairs where at > ?', [
     clock.now() - KEPT_MS,
   ])
   const subjects = new Set(rows.map(({ subject }) => subject))
-  const add: Answers['add'] = (incident, steps = []) => {
+  const add: IncidentAnswers['add'] = (incident, steps = []) => {
     for (const subject of listSubjects(incident, steps).filter((one) => !subjects.has(one))) {
       subjects.add(subject)
       unlessFull(

@@ -5,10 +5,10 @@ import { isMachineKey } from '../../cluster/state/machines.ts'
 import type { WithOutage } from '../../incidents/diagnosis/record.ts'
 import { findFault, isNewFault, isOfOtherService } from '../../incidents/diagnosis/same-fault.ts'
 import {
-  type Attempt,
   type AttemptResult,
   inputOf,
   isRequested,
+  type RepairAttempt,
 } from '../../incidents/repairs/plan.ts'
 import type { Incident } from '../../incidents/store.ts'
 import type { Jobs } from '../../jobs/jobs.ts'
@@ -82,7 +82,7 @@ export const createAttempts = ({ jobs, tools }: Options) => {
     on: (
       problem: { id: string; object: string } & WithOutage,
       incident: Incident | undefined,
-    ): Attempt[] =>
+    ): RepairAttempt[] =>
       listJobs(problem.id, problem.object).flatMap((job) => {
         const input = inputOf(job)
         const isOfSamePart =

@@ -12,7 +12,7 @@ import { type SiteId, siteOfKey } from '../../base/sites.ts'
 import { machineKey } from '../../cluster/machine.ts'
 import type { Incidents } from '../../incidents/incidents.ts'
 import { inputOf, type RunbookInput } from '../../incidents/repairs/plan.ts'
-import type { Outcome } from '../../incidents/repairs/repair.ts'
+import type { RepairOutcome } from '../../incidents/repairs/repair.ts'
 import type { Incident } from '../../incidents/store.ts'
 import { NOTHING } from '../../jobs/judge/health.ts'
 import { awaitVerdict } from '../../jobs/judge/verdict.ts'
@@ -30,13 +30,13 @@ import {
   type ToolStepOptions,
   withdrawRequest,
 } from './tool-step.ts'
-import type { Wanted } from './wanted.ts'
+import type { WantedHealth } from './wanted.ts'
 
 export const RUNBOOK_JOB = 'runbook'
 export const PROOF = 'Check that the problem is over'
 
 /** Only the repair of an outage in a machine has `wanted`. */
-type Input = RunbookInput & { wanted?: Wanted | undefined }
+type Input = RunbookInput & { wanted?: WantedHealth | undefined }
 
 export type RunbookJobOptions = ToolStepOptions & {
   incidents: Pick<Incidents, 'active' | 'find'>
@@ -47,7 +47,7 @@ export type RunbookJobOptions = ToolStepOptions & {
   siteOf(id: SiteId): JobSite
   stillFits: StillFits
   reviewStep(incident: number): void
-  outcomeOf(input: RunbookInput): Outcome
+  outcomeOf(input: RunbookInput): RepairOutcome
   onEnd(job: Job, code?: OutcomeCode): void
   reportsItself(job: Job, code?: OutcomeCode): boolean
   /** Receives the approval that each job waits for, by job. */
@@ -91,7 +91,7 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<Input> => 
   /** Returns false if the outage goes on with another cause or in another incident, and throws for any other fault. */
   const awaitWorking = async (
     step: StepContext<Input>,
-    { ref, before, cure, holdsMs }: Wanted,
+    { ref, before, cure, holdsMs }: WantedHealth,
     isLate: () => boolean,
   ): Promise<boolean> => {
     const { input, job, signal } = step

@@ -17,7 +17,7 @@ type Obstacle = {
   /** The data that the step needs lay outside the guest, so no snapshot or backup of the guest has it either. */
   isOutside?: boolean
 }
-export type Refusal = Obstacle & { plan: DecidedPlan }
+export type RunbookRefusal = Obstacle & { plan: DecidedPlan }
 
 /** Times in monotonic ms. Until `awaitedUntil`, an alert waits for the result. */
 type Offer = {
@@ -34,7 +34,7 @@ type Offer = {
 export type Offers = {
   /** Starts the dry runs that are due, and tells whether a button still waits for its first one. */
   check(incident: number, course: Course): boolean
-  listRefusals(incident: number | undefined): Refusal[]
+  listRefusals(incident: number | undefined): RunbookRefusal[]
   /** Undefined until the policy has been asked. */
   mayRunUnanswered(incident: number, steps: readonly AnyStep[]): boolean | undefined
   whyNotUnanswered(incident: number, steps: readonly AnyStep[]): string | undefined

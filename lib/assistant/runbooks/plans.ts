@@ -15,10 +15,10 @@ import { decideSteps } from '../../incidents/repairs/decide-steps.ts'
 import { holdBackLosses } from '../../incidents/repairs/least-loss.ts'
 import type { DecidedPlan } from '../../incidents/repairs/plan.ts'
 import {
-  type Attempt,
   doesNotLast,
   inputOf,
   isAttemptOf,
+  type RepairAttempt,
   wasInVain,
 } from '../../incidents/repairs/plan.ts'
 import type { GuestFacts } from '../../incidents/repairs/repair.ts'
@@ -26,13 +26,13 @@ import { restartService } from '../../incidents/repairs/service.ts'
 import type { Incident } from '../../incidents/store.ts'
 import type { ToolExecutor } from '../../tools/types.ts'
 import type { Announced } from './announced.ts'
-import type { Offers, Refusal } from './offers.ts'
+import type { Offers, RunbookRefusal } from './offers.ts'
 import type { OwnRunbooks } from './own-runbooks.ts'
 import { runbooksFor } from './registry.ts'
 import { stepIn } from './step-in-site.ts'
 import type { Runbook, RunbookScene } from './types.ts'
 
-export type PlanOptions = {
+export type RunbookPlanOptions = {
   clock: Pick<Clock, 'now'>
   tools: Pick<ToolExecutor, 'last'>
   incidents: Pick<Incidents, 'problemsOf'>
@@ -48,7 +48,7 @@ export type PlanOptions = {
 }
 
 export const createPlanner = (
-  options: PlanOptions,
+  options: RunbookPlanOptions,
   offers: Pick<Offers, 'listRefusals' | 'mayRunUnanswered'>,
   announced: Pick<Announced, 'dueAt'>,
 ) => {
@@ -64,7 +64,7 @@ export const createPlanner = (
   const sceneOf = (
     problem: Problem,
     incident: Incident | undefined,
-    attempts: readonly Attempt[],
+    attempts: readonly RepairAttempt[],
   ) => {
     const site = siteOfKey(problem.object)
     const problemsOf = (object: string) =>
@@ -121,7 +121,10 @@ export const createPlanner = (
     selectOwn(problem, written).length + runbooksFor(problem.kind).length > 0
 
   /** A later try of the same step, or its dry run, knows better what stands in its way. */
-  const listJustRefused = (attempts: readonly Attempt[], refusals: readonly Refusal[]): Attempt[] =>
+  const listJustRefused = (
+    attempts: readonly RepairAttempt[],
+    refusals: readonly RunbookRefusal[],
+  ): RepairAttempt[] =>
     attempts.filter((one) => {
       const { steps } = inputOf(one.job)
       const newest = attempts.find(({ job }) => isDeepStrictEqual(inputOf(job).steps, steps))
@@ -133,7 +136,7 @@ export const createPlanner = (
   const listPlans = (
     problem: Problem,
     incident: Incident | undefined,
-    attempts: readonly Attempt[],
+    attempts: readonly RepairAttempt[],
     written: readonly Runbook[],
   ): DecidedPlan[] => {
     const scene = sceneOf(problem, incident, attempts)

@@ -25,12 +25,12 @@ import { type Course, deriveCourse } from '../../incidents/repairs/course.ts'
 import { findFileToEdit } from '../../incidents/repairs/faulty-file.ts'
 import type { RunbookInput, RunbookPlan } from '../../incidents/repairs/plan.ts'
 import { inputOf, isAttemptOf, isRequested } from '../../incidents/repairs/plan.ts'
-import type { Outcome } from '../../incidents/repairs/repair.ts'
+import type { RepairOutcome } from '../../incidents/repairs/repair.ts'
 import type { Incident } from '../../incidents/store.ts'
 import type { JobSite } from '../../jobs/steps/types.ts'
 import { findHarmful } from '../../jobs/trials/script/record.ts'
 import { findLastUndo } from '../../jobs/trials/taken-back.ts'
-import type { Level } from '../../safety/levels.ts'
+import type { AutomationLevel } from '../../safety/levels.ts'
 import type { ToolExecutor } from '../../tools/types.ts'
 import { INVESTIGATION, mandateOf } from '../investigations/kind.ts'
 import { createAnnounced } from './announced.ts'
@@ -42,7 +42,7 @@ import { switchedOff } from './names.ts'
 import { describeCourse, describeHarm, describeWithoutRepair } from './next-step.ts'
 import { createOffers } from './offers.ts'
 import type { OwnRunbook } from './own-runbooks.ts'
-import { createPlanner, type PlanOptions } from './plans.ts'
+import { createPlanner, type RunbookPlanOptions } from './plans.ts'
 import { createPreconditions } from './preconditions.ts'
 import { runbooks as allRunbooks } from './registry.ts'
 import { createReports, type ReportOptions } from './reports.ts'
@@ -87,7 +87,7 @@ export type Runbooks = {
 }
 
 export type RunbooksOptions = ToolStepOptions &
-  PlanOptions &
+  RunbookPlanOptions &
   ReportOptions & {
     incidents: Pick<
       Incidents,
@@ -112,7 +112,7 @@ export type RunbooksOptions = ToolStepOptions &
     refresh(site: SiteId): Promise<void>
     readAgain(incident: Incident): Promise<void>
     /** The level that the owner has set. */
-    level(): Level
+    level(): AutomationLevel
     isBreakerTripped(): boolean
     isStopped(): boolean
     timeZone: string
@@ -330,7 +330,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
       (!plan?.decision.isDiscouraged || input.isDiscouraged === true)
     )
   }
-  const outcomeOf = (input: RunbookInput): Outcome => {
+  const outcomeOf = (input: RunbookInput): RepairOutcome => {
     const problem = problemOf(input)
     if (problem) return builtInOf(input)?.outcome?.(problem, input.steps)
     const next = incidents.problemsOf(input.object).find((one) => one.incident === input.incident)

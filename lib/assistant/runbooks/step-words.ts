@@ -9,21 +9,21 @@ import { paths } from '../../base/urls.ts'
 import { findFault } from '../../incidents/diagnosis/same-fault.ts'
 import type { Problem } from '../../incidents/problems/problems.ts'
 import type { FindingButton } from '../../incidents/problems/types.ts'
-import type { Setting } from '../../incidents/repairs/decision-words.ts'
+import type { DecisionContext } from '../../incidents/repairs/decision-words.ts'
 import type { FileToEdit } from '../../incidents/repairs/faulty-file.ts'
 import type { RunbookPlan } from '../../incidents/repairs/plan.ts'
 import { inputOf } from '../../incidents/repairs/plan.ts'
 import type { Announced } from './announced.ts'
-import type { Refusal } from './offers.ts'
+import type { RunbookRefusal } from './offers.ts'
 
 /** `incident`: undefined while it is being opened. `checkedAt`: when a person last had it checked again (ms). */
-export type Occasion = Setting & {
+export type Occasion = DecisionContext & {
   problem: Problem
   incident: number | undefined
   now: number
   checkedAt: number
   isSomebodyAtWork: boolean
-  refusals?: readonly Refusal[]
+  refusals?: readonly RunbookRefusal[]
   /** The last Undo in its machine. */
   undo?: Job | undefined
   /** The announcement that has not been taken back. */

@@ -1,17 +1,17 @@
 /** Says what the judge must see after a runbook has restarted, rebooted or rolled back something in a machine. */
 
 import { splitKey } from '../../base/sites.ts'
-import { LASTS_MS, type Owner } from '../../cluster/inside/types.ts'
+import { LASTS_MS, type ServiceOwner } from '../../cluster/inside/types.ts'
 import { type Machine, nodeMachine } from '../../cluster/machine.ts'
 import { findMachine, isMachineKey } from '../../cluster/state/machines.ts'
 import type { Problem } from '../../incidents/problems/problems.ts'
 import type { RunbookPlan } from '../../incidents/repairs/plan.ts'
-import { type Cure, planCure, runsIn } from '../../jobs/judge/cure.ts'
+import { type Goal, planGoal, runsIn } from '../../jobs/judge/cure.ts'
 import { type Health, NOTHING } from '../../jobs/judge/health.ts'
 import { CURES_MS } from '../../jobs/judge/verdict.ts'
 import type { JobSite } from '../../jobs/steps/types.ts'
 
-export type Wanted = { ref: Machine; before: Health; cure: Cure; holdsMs: number }
+export type WantedHealth = { ref: Machine; before: Health; cure: Goal; holdsMs: number }
 
 /** The jobs of these tools ask the judge themselves. */
 const JUDGED_TOOLS = [
@@ -30,7 +30,7 @@ export const planWanted = (
   siteOf: (id: JobSite['id']) => JobSite,
   { object, outage }: Pick<Problem, 'object' | 'outage'>,
   { runbook, steps }: RunbookPlan,
-): Wanted | undefined => {
+): WantedHealth | undefined => {
   if (!outage || !isMachineKey(object)) return undefined
   if (startsJudgedJob({ steps })) return undefined
   const { key, site: id } = splitKey(object)
@@ -47,9 +47,9 @@ export const planWanted = (
   const services = servers.filter(({ name }) =>
     outage.diagnoses.some(({ service }) => service?.name === name),
   )
-  const cure = planCure(site, ref, { services, failing: outage.checks, wasDown: true })
+  const cure = planGoal(site, ref, { services, failing: outage.checks, wasDown: true })
   if (services.length + cure.checks.length === 0) return undefined
-  const listRunning = (kind: Owner['kind']): string[] =>
+  const listRunning = (kind: ServiceOwner['kind']): string[] =>
     servers.filter((one) => one.kind === kind && runsIn(inside!, one)).map(({ name }) => name)
   // A boot does not bring back the containers without a restart policy, which then get repairs of their own.
   const containers = runbook.does === 'service' ? listRunning('container') : []

@@ -2,13 +2,13 @@
 import { type Clock, seconds } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
 
-export type Bytes = Uint8Array<ArrayBuffer>
-export type Endpoint = 'speech' | 'transcriptions'
+export type AudioBytes = Uint8Array<ArrayBuffer>
+export type SpeechEndpoint = 'speech' | 'transcriptions'
 
 export type SpeechRequest = {
   /** The address of the server, with or without `/v1`. */
   url: string
-  endpoint: Endpoint
+  endpoint: SpeechEndpoint
   key: string | undefined
   body: Blob | FormData
   timeoutSeconds: number
@@ -16,13 +16,19 @@ export type SpeechRequest = {
 }
 
 /** 8 MiB hold more than a minute even from a server that answers with WAV in place of MP3. */
-const MAX_ANSWER_BYTES: Record<Endpoint, number> = { speech: 8 * 2 ** 20, transcriptions: 2 ** 16 }
+const MAX_ANSWER_BYTES: Record<SpeechEndpoint, number> = {
+  speech: 8 * 2 ** 20,
+  transcriptions: 2 ** 16,
+}
 
 /**
  * The body of the answer. Throws `timeout`, `unreachable` and `failed`, never with the server's own
  * words or address: the words may repeat the key, and a wall can read the error.
  */
-export const askSpeechServer = async (clock: Clock, request: SpeechRequest): Promise<Bytes> => {
+export const askSpeechServer = async (
+  clock: Clock,
+  request: SpeechRequest,
+): Promise<AudioBytes> => {
   const { url, endpoint, key, body, timeoutSeconds, signal } = request
   const ending = new AbortController()
   const cancel = clock.after(seconds(timeoutSeconds), () => ending.abort())
@@ -45,7 +51,7 @@ export const askSpeechServer = async (clock: Clock, request: SpeechRequest): Pro
   }
 }
 
-const readAtMost = async ({ body }: Response, maxBytes: number): Promise<Bytes> => {
+const readAtMost = async ({ body }: Response, maxBytes: number): Promise<AudioBytes> => {
   const chunks: Uint8Array[] = []
   let size = 0
   for await (const chunk of body ?? []) {

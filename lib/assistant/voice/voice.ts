@@ -4,19 +4,19 @@ import type { Config } from '../../base/config/config.ts'
 import { AppError } from '../../base/errors.ts'
 import type { Secrets } from '../../safety/secrets/secrets.ts'
 import { promptWith, withNamesJoined } from './names.ts'
-import { askSpeechServer, type Bytes, type Endpoint } from './speech-server.ts'
+import { type AudioBytes, askSpeechServer, type SpeechEndpoint } from './speech-server.ts'
 
 /** Each method throws `not-found` without its server, `busy`, `timeout`, `unreachable` and `failed`. */
 export type Voice = {
   /** The text as MP3. */
-  speak(text: string, signal?: AbortSignal): Promise<Bytes>
+  speak(text: string, signal?: AbortSignal): Promise<AudioBytes>
   /** The same for walls: however often they ask, the server is asked once a minute for one sentence. */
-  announce(sentence: string): Promise<Bytes>
+  announce(sentence: string): Promise<AudioBytes>
   /**
    * The words of a WAV file as one line; empty for silence. Throws `invalid` for other files.
    * `names`: those that may be spoken, the likeliest first.
    */
-  transcribe(wav: Bytes, signal?: AbortSignal, names?: readonly string[]): Promise<string>
+  transcribe(wav: AudioBytes, signal?: AbortSignal, names?: readonly string[]): Promise<string>
   close(): void
 }
 
@@ -28,7 +28,7 @@ export type VoiceOptions = {
 
 const MAX_REQUESTS = 4
 const MAX_TRANSCRIPT = 1000
-const keyNames: Record<Endpoint, string> = {
+const keyNames: Record<SpeechEndpoint, string> = {
   speech: 'speech-key',
   transcriptions: 'transcription-key',
 }
@@ -36,9 +36,14 @@ const keyNames: Record<Endpoint, string> = {
 export const createVoice = ({ config, clock, secrets }: VoiceOptions): Voice => {
   const { speech, transcription, language, timeoutSeconds } = config.voice
   const running = new Set<AbortController>()
-  let announced: { sentence: string; until: number; sound: Promise<Bytes> } | undefined
+  let announced: { sentence: string; until: number; sound: Promise<AudioBytes> } | undefined
 
-  const ask = (url: string, endpoint: Endpoint, body: Blob | FormData, left?: AbortSignal) => {
+  const ask = (
+    url: string,
+    endpoint: SpeechEndpoint,
+    body: Blob | FormData,
+    left?: AbortSignal,
+  ) => {
     if (running.size >= MAX_REQUESTS)
       throw new AppError('busy', 'The speech server is busy.', { next: 'Try again in a moment.' })
     const key = secrets.read(keyNames[endpoint], { usedBy: 'voice' })
@@ -84,10 +89,11 @@ export const createVoice = ({ config, clock, secrets }: VoiceOptions): Voice => 
   }
 }
 
-const isWav = (file: Bytes) => /^RIFF.{4}WAVE$/s.test(String.fromCharCode(...file.subarray(0, 12)))
+const isWav = (file: AudioBytes) =>
+  /^RIFF.{4}WAVE$/s.test(String.fromCharCode(...file.subarray(0, 12)))
 
 /** Whisper describes what is not speech in square brackets: `[BLANK_AUDIO]`. */
-const transcriptOf = (answer: Bytes): string => {
+const transcriptOf = (answer: AudioBytes): string => {
   try {
     const { text } = JSON.parse(new TextDecoder().decode(answer)) as { text: string }
     return text

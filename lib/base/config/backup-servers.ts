@@ -1,13 +1,13 @@
 /** `backupServers` of jarvis.yaml, with their secrets and certificates read. */
 import { dirname } from 'node:path'
-import { PBS_PORT, type Place, parsePlace } from '../address.ts'
+import { type HostAndPort, PBS_PORT, parsePlace } from '../address.ts'
 import { readCa, readTokenSecret } from './cluster.ts'
 import type { Token } from './connections.ts'
 import type { FileReading } from './yaml-file.ts'
 
 export type BackupServerConfig = {
   name: string
-  place: Place
+  place: HostAndPort
   /** With neither of the two, the CAs of the system verify it. */
   fingerprint?: string | undefined
   ca?: string | undefined

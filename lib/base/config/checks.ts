@@ -2,7 +2,7 @@
 
 import { isIP } from 'node:net'
 import * as z from 'zod'
-import { type Place, parsePlace } from '../address.ts'
+import { type HostAndPort, parsePlace } from '../address.ts'
 import { parseCalendarEvent } from '../calendar-event.ts'
 import { anyCase, inUnit, spelled } from '../input/fit.ts'
 import { withScheme } from '../input/values.ts'
@@ -26,7 +26,7 @@ export const LONGEST_S = 35 * 86_400
 export const hostAndPort = (typed: string): string => typed.replace(/^\w+:\/\/|[/?#].*$/gs, '')
 
 /** `host`, `host:port` or `[v6]:port`; undefined also if neither it nor `port` gives a port. */
-export const placeOf = (typed: string, port?: number): Place | undefined => {
+export const placeOf = (typed: string, port?: number): HostAndPort | undefined => {
   const bare = hostAndPort(typed)
   const place = bare.startsWith('-') ? undefined : parsePlace(bare)
   if (!place || /^(?:[^:]*|\[.*\]):\d+$/.test(bare)) return place

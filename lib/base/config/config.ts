@@ -83,8 +83,8 @@ export type Config = {
   }
 }
 
-export type Environment = Record<string, string | undefined>
-export type LoadOptions = { root: string; env: Environment; cwd?: string }
+export type ProcessVariables = Record<string, string | undefined>
+export type LoadOptions = { root: string; env: ProcessVariables; cwd?: string }
 
 /** Throws `invalid` with all mistakes, one per line. */
 export const loadConfig = (options: LoadOptions): Config => {
@@ -159,7 +159,7 @@ export const buildConfig = (
 
 const serverOf = (
   shape: FileShape['server'],
-  env: Environment,
+  env: ProcessVariables,
   base: string | undefined,
   mistakes: Mistake[],
 ): Config['server'] => {

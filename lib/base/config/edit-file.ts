@@ -9,10 +9,10 @@ import { readSettings } from '../yaml/read-settings.ts'
 import { fileShape } from './schema.ts'
 
 /** New values by path, such as `llm.local.url`. Undefined removes the setting. */
-export type Changes = Record<string, unknown>
+export type ConfigChanges = Record<string, unknown>
 
 /** Throws `conflict` and leaves the file alone if it is read-only or the result would be invalid. */
-export const editConfigFile = (file: string, changes: Changes): void => {
+export const editConfigFile = (file: string, changes: ConfigChanges): void => {
   try {
     const target = realpathSync(file)
     accessSync(target, constants.W_OK)
@@ -27,7 +27,7 @@ export const editConfigFile = (file: string, changes: Changes): void => {
   }
 }
 
-const edited = (text: string, changes: Changes): string => {
+const edited = (text: string, changes: ConfigChanges): string => {
   const document = documentOf(text)
   for (const [setting, value] of Object.entries(changes)) {
     const path = setting.split('.')
@@ -40,7 +40,7 @@ const edited = (text: string, changes: Changes): string => {
   return after
 }
 
-const inWords = (changes: Changes): string =>
+const inWords = (changes: ConfigChanges): string =>
   Object.entries(changes)
     .map(([setting, value]) =>
       value === undefined ? `no ${setting}` : `${setting}: ${JSON.stringify(value)}`,

@@ -7,15 +7,15 @@ import { writePrivateFile } from '../private-file.ts'
 import {
   buildConfig,
   type Config,
-  type Environment,
   type LoadOptions,
   loadConfig,
+  type ProcessVariables,
 } from './config.ts'
 import { exists, inContainer, lastValidFile, placesOf } from './locate.ts'
 import { readConfigText } from './yaml-file.ts'
 
 /** The systemd unit sets `JARVIS_SERVICE`. */
-export const isUnattended = (env: Environment): boolean =>
+export const isUnattended = (env: ProcessVariables): boolean =>
   inContainer(env) || env.JARVIS_SERVICE === '1'
 
 /** Copies the file that `config` was just read from. A failure does not keep Jarvis from starting. */

@@ -3,7 +3,7 @@ import { accessSync, constants, lstatSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { dirname, isAbsolute, join, resolve } from 'node:path'
 import { AppError } from '../errors.ts'
-import type { Config, Environment, LoadOptions } from './config.ts'
+import type { Config, LoadOptions, ProcessVariables } from './config.ts'
 
 /** Throws `invalid` if a configuration is named but missing. */
 export const locate = ({
@@ -75,7 +75,7 @@ export const placesOf = ({ root, env, cwd = root }: LoadOptions) => {
 
 /** Decides between a real cluster, demo mode and set-up. */
 const chooseMode = (
-  env: Environment,
+  env: ProcessVariables,
   file: string,
   data: string,
 ): { mode: Config['mode']; file?: string } => {
@@ -100,4 +100,4 @@ export const exists = (file: string) => lstatSync(file, { throwIfNoEntry: false 
  * Set by our image (Containerfile). Other signs such as `/.dockerenv` also exist in development
  * containers, where demo mode is right.
  */
-export const inContainer = (env: Environment) => env.JARVIS_CONTAINER === '1'
+export const inContainer = (env: ProcessVariables) => env.JARVIS_CONTAINER === '1'

@@ -5,7 +5,7 @@ export type StoredKey = { exists(): boolean; read(usedBy: string): string | unde
 
 export type ApiKey = string | StoredKey
 
-export type Limits = {
+export type BudgetLimits = {
   /** US dollars. Undefined means no limit. */
   dayUsd?: number | undefined
   monthUsd?: number | undefined
@@ -51,8 +51,8 @@ export type ModelsConfig = {
 }
 
 export type LlmConfig = ModelsConfig & {
-  budget: Limits
-  agentBudget: Limits
+  budget: BudgetLimits
+  agentBudget: BudgetLimits
   /** Whether private text may be sent to a paid provider. */
   private: 'local' | 'any'
 }

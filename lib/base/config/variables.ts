@@ -3,7 +3,7 @@ import type * as z from 'zod'
 import { splitKey } from '../sites.ts'
 import type { Mistake } from '../yaml/parse-yaml.ts'
 import type { SiteConfig } from './cluster.ts'
-import type { Environment } from './config.ts'
+import type { ProcessVariables } from './config.ts'
 import { type FileShape, singleValues } from './schema.ts'
 
 const EXAMPLES = {
@@ -29,7 +29,7 @@ const parseValue = (
 type Names = Pick<FileShape['server'], 'url' | 'hosts' | 'proxies'>
 
 /** The URL replaces that of the file, and the two lists add to those of the file. */
-export const readNames = (file: Names, env: Environment, mistakes: Mistake[]): Names => {
+export const readNames = (file: Names, env: ProcessVariables, mistakes: Mistake[]): Names => {
   const parseList = (name: Variable, typed: string | undefined, schema: z.ZodType<string>) =>
     (typed ?? '').split(/[\s,]+/).flatMap((one) => parseValue(name, one, schema, mistakes) ?? [])
   const { url, host, proxy } = singleValues
@@ -43,7 +43,7 @@ export const readNames = (file: Names, env: Environment, mistakes: Mistake[]): N
 /** `JARVIS_RUNS_IN` replaces both `runsIn` and `runsOutside` of the file. */
 export const readSafety = (
   file: FileShape['safety'],
-  env: Environment,
+  env: ProcessVariables,
   sites: readonly SiteConfig[],
   mistakes: Mistake[],
 ): FileShape['safety'] => {

@@ -9,17 +9,25 @@ import type Database from 'libsql'
 import { AppError } from '../errors.ts'
 import { diskFullError } from './disk-full.ts'
 
-export type Value = string | number | bigint | boolean | null | undefined | Date | ArrayBufferView
-export type Params = readonly Value[] | Readonly<Record<string, Value>>
-export type Row = Record<string, unknown>
+export type SqlValue =
+  | string
+  | number
+  | bigint
+  | boolean
+  | null
+  | undefined
+  | Date
+  | ArrayBufferView
+export type SqlParams = readonly SqlValue[] | Readonly<Record<string, SqlValue>>
+export type DatabaseRow = Record<string, unknown>
 
 export type Db = {
   /** All rows. */
-  all<T = Row>(sql: string, params?: Params): T[]
+  all<T = DatabaseRow>(sql: string, params?: SqlParams): T[]
   /** The first row, or undefined. */
-  first<T = Row>(sql: string, params?: Params): T | undefined
+  first<T = DatabaseRow>(sql: string, params?: SqlParams): T | undefined
   /** Runs a change. `changes`: number of rows; `id`: last row id. */
-  run(sql: string, params?: Params): { changes: number; id: number }
+  run(sql: string, params?: SqlParams): { changes: number; id: number }
   /** Runs `work` in a `begin immediate` transaction; nested calls join the outer one. */
   tx<T>(work: () => T): T
   /** Runs several statements of trusted SQL without parameters (migrations, pragmas). */
@@ -29,15 +37,15 @@ export type Db = {
 }
 
 type Statement = {
-  all(params: unknown): Row[]
-  get(params: unknown): Row | undefined
+  all(params: unknown): DatabaseRow[]
+  get(params: unknown): DatabaseRow | undefined
   run(params: unknown): { changes: number; lastInsertRowid: number | bigint }
 }
 
 const MAX_STATEMENTS = 300
 
 /** Converts a value so that libsql can bind it; see the bugs above. */
-export const bindable = (v: Value): unknown => {
+export const bindable = (v: SqlValue): unknown => {
   if (v === undefined || v === null) return null
   if (typeof v === 'boolean') return v ? 1 : 0
   if (v instanceof Date) return v.getTime()
@@ -47,10 +55,10 @@ export const bindable = (v: Value): unknown => {
   throw new AppError('broken', `A ${typeof v} cannot be stored in the database.`)
 }
 
-const bindAll = (params: Params): unknown =>
+const bindAll = (params: SqlParams): unknown =>
   Array.isArray(params)
     ? params.map(bindable)
-    : Object.fromEntries(Object.entries(params).map(([key, v]) => [key, bindable(v as Value)]))
+    : Object.fromEntries(Object.entries(params).map(([key, v]) => [key, bindable(v as SqlValue)]))
 
 /**
  * `onRefused` is called for every statement that failed because of the disk or the file, `onStored`
@@ -105,9 +113,9 @@ const wrap = (raw: Database.Database, file: string, { onRefused, onStored }: DbO
 
   return {
     file,
-    all: <T>(sql: string, params: Params = []) =>
+    all: <T>(sql: string, params: SqlParams = []) =>
       guarded(() => prepared(sql).all(bindAll(params)) as T[]),
-    first<T>(sql: string, params: Params = []) {
+    first<T>(sql: string, params: SqlParams = []) {
       const row = guarded(() => prepared(sql).get(bindAll(params)))
       if (row) delete row._metadata
       return row as T | undefined

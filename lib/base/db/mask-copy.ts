@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { valueWithoutSecrets, withoutSecrets } from '../mask/mask.ts'
 import { removePlainAppSecrets } from './app-secrets.ts'
-import type { Db, Value } from './db.ts'
+import type { Db, SqlValue } from './db.ts'
 import { schemaVersion } from './migrate.ts'
 import { removeTexts } from './stored-texts.ts'
 
@@ -93,8 +93,8 @@ const maskTable = async (db: Db, table: string, wanted: readonly string[]): Prom
   const keys = primary.length > 0 ? primary : ['rowid']
   const compared = (sign: string) => `(${keys}) ${sign} (${keys.map(() => '?')})`
   let changes = 0
-  for (let last: Value[] = []; ; await nextTurn()) {
-    const rows: Record<string, Value>[] = db.all(
+  for (let last: SqlValue[] = []; ; await nextTurn()) {
+    const rows: Record<string, SqlValue>[] = db.all(
       `select ${[...keys, ...columns]} from ${table} ${last.length > 0 ? `where ${compared('>')}` : ''}
        order by ${keys} limit ${ROWS_PER_PART}`,
       last,

@@ -1,5 +1,5 @@
 /** Goes through the texts of edits in all tables, for an upgrade and for a backup without secrets. */
-import type { Db, Value } from './db.ts'
+import type { Db, SqlValue } from './db.ts'
 import {
   changeTexts,
   FILE_TOOLS,
@@ -28,7 +28,7 @@ const changeStored = (db: Db, change: (text: string) => string): number => {
     const hasTool = !table.startsWith('job') && table !== 'known_fixes'
     const wanted = hasTool ? FILE_TOOLS : SIGNS_OF_TEXTS
     const tests = wanted.map(() => (hasTool ? 'tool = ?' : `instr(${column}, ?)`))
-    const rows = db.all<Record<string, Value> & { cell: string }>(
+    const rows = db.all<Record<string, SqlValue> & { cell: string }>(
       `select ${keys}, ${column} as cell from ${table} where (${tests.join(' or ')}) and ${column} != ''`,
       wanted,
     )

@@ -4,10 +4,10 @@
  * 16,000 one by one.
  */
 import type { Clock } from '../clock.ts'
-import type { Db, Params } from './db.ts'
+import type { Db, SqlParams } from './db.ts'
 
 export type WriteBuffer = {
-  add(sql: string, params: Params): void
+  add(sql: string, params: SqlParams): void
   /** Writes waiting rows now. If the database refuses, they stay in the buffer. */
   flush(): void
   /** Number of waiting rows. */
@@ -30,7 +30,7 @@ export type WriteBufferOptions = {
 
 export const createWriteBuffer = (db: Db, options: WriteBufferOptions): WriteBuffer => {
   const { clock, everyMs = 250, atRows = 50, keepRows = 10_000, onFailure } = options
-  let rows: { sql: string; params: Params }[] = []
+  let rows: { sql: string; params: SqlParams }[] = []
   let cancel: (() => void) | undefined
   let failure: unknown
 

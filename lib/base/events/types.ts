@@ -3,7 +3,7 @@
  * named `text`. The first word of a kind is its subject and decides how long it is stored.
  */
 
-import type { GuestCondition, PlannedDown, Reach } from '../conditions.ts'
+import type { GuestCondition, NodeReach, PlannedDown } from '../conditions.ts'
 import type { By } from '../requester.ts'
 import type { ModelNews } from '../sentences/opinions.ts'
 import type { SiteId } from '../sites.ts'
@@ -30,7 +30,7 @@ type SiteEvents = {
   /** `planned`: somebody has asked for it. */
   'node.lost': { node: string; planned?: PlannedDown | undefined }
   'node.back': { node: string }
-  'node.appeared': { node: string; reach: Reach }
+  'node.appeared': { node: string; reach: NodeReach }
   'node.vanished': { node: string }
   'guest.condition': {
     vmid: number

@@ -114,14 +114,14 @@ const complaintsIn = (lines: readonly Line[], isQemuStart: boolean): string[] =>
 }
 
 /** All of it is untrusted, and must pass `quoteLine` before it is shown. */
-export type Explanation = {
+export type LogExplanation = {
   /** The most decisive first. Empty: the log names no cause. */
   causes: string[]
   /** What Proxmox says at the end, or else the last line. */
   verdict: string
 }
 
-export const explain = (log: readonly string[]): Explanation => {
+export const explain = (log: readonly string[]): LogExplanation => {
   const lines = log
     .flatMap((entry) => entry.split(/[\r\n]+/))
     .map(parseLine)

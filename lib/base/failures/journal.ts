@@ -1,6 +1,6 @@
 /** Finds in the journal of a node the words for a failure that no task log explains. */
 import { quoteLine } from './decisive-lines.ts'
-import { type Reason, reasonIn } from './reasons.ts'
+import { type FailureReason, reasonIn } from './reasons.ts'
 
 /** Only whole lines of a program count: anybody can get words into a log, as the name of a failed login. */
 const LINE = /^[A-Z][a-z]{2} [ \d]\d \d\d:\d\d:\d\d \S+ ([\w-]+)(?:\[\d+\])?: (.{1,2000})/
@@ -18,7 +18,7 @@ export type SoughtStorage = { storage: string; thinPool: string | undefined; isO
 export const storageReasonIn = (
   journal: readonly string[],
   { storage, thinPool, isOnlyShare }: SoughtStorage,
-): Reason | undefined => {
+): FailureReason | undefined => {
   const line = messagesOf(journal, 'pvestatd').findLast(
     (text) =>
       text.startsWith(`${storage}: `) ||

@@ -5,7 +5,7 @@
 import { nameOf } from '../sanitize.ts'
 import { explain, quoteLine } from './decisive-lines.ts'
 
-export type Reason = {
+export type FailureReason = {
   code: ReasonCode | 'unknown'
   /** Continues a sentence: `storage nas is offline`. */
   says: string
@@ -228,7 +228,7 @@ const reasons = {
 export type ReasonCode = keyof typeof reasons
 
 /** Another try fails in the same way until a person has changed something. */
-const LASTING: readonly Reason['code'][] = [
+const LASTING: readonly FailureReason['code'][] = [
   'fingerprint',
   'login-refused',
   'thin-metadata',
@@ -238,9 +238,9 @@ const LASTING: readonly Reason['code'][] = [
   'read-only',
 ]
 
-export const isLasting = ({ code }: Reason): boolean => LASTING.includes(code)
+export const isLasting = ({ code }: FailureReason): boolean => LASTING.includes(code)
 
-const UNKNOWN_REASON: Reason = {
+const UNKNOWN_REASON: FailureReason = {
   code: 'unknown',
   says: 'the reason is unknown',
   nextStep: 'Read the log of the task.',
@@ -253,7 +253,7 @@ const withoutFileNames = (line: string): string =>
     .replace(/^(rsync: [^("]*)[("].*[)"](?=:| failed)/, '$1FILE')
     .replace(/(?<=error at |failed to \w+ \w+ )".*"/, 'FILE')
 
-const knownReasonOf = (line: string): Reason | undefined => {
+const knownReasonOf = (line: string): FailureReason | undefined => {
   const text = withoutFileNames(line)
   for (const [code, [pattern, says, nextStep]] of Object.entries(reasons)) {
     const match = pattern.exec(text)
@@ -273,7 +273,7 @@ const knownReasonOf = (line: string): Reason | undefined => {
 const FAILED_HOOK = /Failed to run lxc\.hook\.[\w-]+/
 
 /** Only the decisive line and the verdict name the reason: other lines hold warnings that did no harm. */
-export const reasonIn = (lines: readonly string[]): Reason => {
+export const reasonIn = (lines: readonly string[]): FailureReason => {
   const { causes, verdict } = explain(lines)
   const line = causes[0] ?? FAILED_HOOK.exec(lines.join('\n'))?.[0] ?? verdict
   const known = knownReasonOf(verdict) ?? knownReasonOf(line) ?? UNKNOWN_REASON
@@ -281,7 +281,9 @@ export const reasonIn = (lines: readonly string[]): Reason => {
 }
 
 /** Each guest in the log of a backup, with the reason if it failed (pve-manager, PVE/VZDump.pm). */
-export const backupResultsIn = (lines: readonly string[]): Map<number, Reason | undefined> => {
+export const backupResultsIn = (
+  lines: readonly string[],
+): Map<number, FailureReason | undefined> => {
   const sections = new Map<number, string[]>()
   const saved = new Set<number>()
   let section: string[] | undefined

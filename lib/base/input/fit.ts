@@ -4,16 +4,16 @@
  */
 import * as z from 'zod'
 import { layersOf } from '../yaml/schema-hints.ts'
-import { parseAmount, parseBoolean, type Unit, whyUnclear } from './values.ts'
+import { type AmountUnit, parseAmount, parseBoolean, whyUnclear } from './values.ts'
 
 type Schema = z.core.$ZodType
 type Path = readonly PropertyKey[]
-type Spelling = { unit?: Unit; respell?: (text: string) => string | undefined }
+type Spelling = { unit?: AmountUnit; respell?: (text: string) => string | undefined }
 
 const spellings = z.registry<Spelling>()
 
 /** A number that may be typed with a unit. */
-export const inUnit = <T extends Schema>(unit: Unit, schema: T): T => {
+export const inUnit = <T extends Schema>(unit: AmountUnit, schema: T): T => {
   spellings.add(schema as Schema, { unit })
   return schema
 }

@@ -1,6 +1,6 @@
 /** Parses JSON from outside. Its depth and its number of values are counted before anything is built. */
 import { AppError } from '../errors.ts'
-import { type Limit, limits, limitText } from '../limits.ts'
+import { type InputLimit, limits, limitText } from '../limits.ts'
 
 /** Returns the index of the quote that ends the string at `start`, or the length of the text. */
 const findEndOfString = (text: string, start: number): number => {
@@ -10,7 +10,7 @@ const findEndOfString = (text: string, start: number): number => {
 }
 
 /** Returns the first limit that the text exceeds. The text need not be valid JSON. */
-export const findExceededLimit = (text: string, valueLimit: Limit): Limit | undefined => {
+export const findExceededLimit = (text: string, valueLimit: InputLimit): InputLimit | undefined => {
   let depth = 0
   let values = 0
   for (let at = 0; at < text.length; at++) {
@@ -28,7 +28,7 @@ export const findExceededLimit = (text: string, valueLimit: Limit): Limit | unde
  * `JSON.parse` takes any depth, but what walks its result is recursive, and a full stack can abort V8.
  * A value of three bytes takes some 60 in memory. Throws `invalid` beyond a limit, or a SyntaxError.
  */
-export const parseJson = (text: string, valueLimit: Limit = limits.jsonValues): unknown => {
+export const parseJson = (text: string, valueLimit: InputLimit = limits.jsonValues): unknown => {
   const exceeded = findExceededLimit(text, valueLimit)
   if (exceeded) throw new AppError('invalid', `The JSON is refused: ${limitText(exceeded)}.`)
   return JSON.parse(text)

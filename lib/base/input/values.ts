@@ -107,8 +107,8 @@ const UNITS = {
   dollars: without(/^(?:US)?\$|^USD|(?:\$|USD)$/i),
   hourOfDay: (text: string) => (parseTimeOfDay(text) ?? Number.NaN) / 60,
 }
-export type Unit = keyof typeof UNITS
-export type Amount = { unit?: Unit | undefined; isWhole?: boolean }
+export type AmountUnit = keyof typeof UNITS
+export type Amount = { unit?: AmountUnit | undefined; isWhole?: boolean }
 
 /** A number in `unit`, which is typed bare or with any unit of that kind: `2G` is 2048 MiB. */
 export const parseAmount = (

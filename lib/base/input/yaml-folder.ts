@@ -1,6 +1,6 @@
 /** The YAML files that people put into a folder. One that cannot be read is a mistake of that file alone. */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
-import { type Limit, limits, limitText } from '../limits.ts'
+import { type InputLimit, limits, limitText } from '../limits.ts'
 import { decodeText, whyNotText } from './text.ts'
 
 /** Notepad adds `.txt`. Names that begin with a dot belong to editors and to macOS. */
@@ -22,10 +22,10 @@ export const yamlFilesIn = (folder: string): string[] =>
 /** `blog` of `blog.yaml` and `blog.yml`. */
 export const stemOf = (file: string): string => file.replace(/\.ya?ml$/i, '')
 
-export type Read<T> = { value: T; why?: undefined } | { value?: undefined; why: string }
+export type FileRead<T> = { value: T; why?: undefined } | { value?: undefined; why: string }
 
 /** Refuses by its size, before anything is read. A character takes up to three bytes. */
-const readLimited = (path: string, limit: Limit): Read<Buffer> => {
+const readLimited = (path: string, limit: InputLimit): FileRead<Buffer> => {
   try {
     const found = statSync(path)
     if (!found.isFile()) return { why: 'is not a file' }
@@ -38,9 +38,9 @@ const readLimited = (path: string, limit: Limit): Read<Buffer> => {
   }
 }
 
-const tooLarge = (limit: Limit) => ({ why: `is too large: ${limitText(limit)}` })
+const tooLarge = (limit: InputLimit) => ({ why: `is too large: ${limitText(limit)}` })
 
-export const readLimitedText = (path: string, limit: Limit): Read<string> => {
+export const readLimitedText = (path: string, limit: InputLimit): FileRead<string> => {
   const { value, why } = readLimited(path, limit)
   if (!value) return { why }
   const text = decodeText(value)
@@ -49,4 +49,4 @@ export const readLimitedText = (path: string, limit: Limit): Read<string> => {
   return fault ? { why: fault } : { value: text }
 }
 
-export const readYamlText = (path: string): Read<string> => readLimitedText(path, limits.file)
+export const readYamlText = (path: string): FileRead<string> => readLimitedText(path, limits.file)

@@ -1,13 +1,13 @@
 /** Groups viewers of the same panels in the same format, which share each rendered frame. */
 import { AppError } from '../errors.ts'
-import type { Form } from './messages.ts'
+import type { StreamFormat } from './messages.ts'
 import type { LivePanel } from './render.ts'
 import type { Parcel } from './shared-buffer.ts'
 import type { Viewer } from './viewer.ts'
 
-export type Group = {
+export type ViewerGroup = {
   key: string
-  form: Form
+  form: StreamFormat
   names: string[]
   viewers: Set<Viewer>
   /** The last sent text did not end its line. */
@@ -16,29 +16,29 @@ export type Group = {
   whole?: { at: number; parcel: Parcel } | undefined
 }
 
-export type Counts = {
+export type GroupCounts = {
   viewers: number
   stalled: number
-  byForm: Record<Form, number>
+  byForm: Record<StreamFormat, number>
   byPanel: Record<string, number>
 }
 
 export type Groups = {
   /** The group of viewers for a request, created if it does not exist. Throws `not-found`. */
-  of(request: { panels: readonly string[]; form: Form }): Group
-  enter(group: Group, viewer: Viewer): void
-  leave(group: Group, viewer: Viewer): void
-  all(): Iterable<Group>
+  of(request: { panels: readonly string[]; form: StreamFormat }): ViewerGroup
+  enter(group: ViewerGroup, viewer: Viewer): void
+  leave(group: ViewerGroup, viewer: Viewer): void
+  all(): Iterable<ViewerGroup>
   /** A copy, so that streams can end while it is iterated. */
   viewers(): Viewer[]
   /** Whether this panel, or any panel, has viewers. */
   isWatched(name?: string): boolean
   size(): number
-  counts(): Counts
+  counts(): GroupCounts
 }
 
 export const createGroups = (panels: ReadonlyMap<string, LivePanel>): Groups => {
-  const groups = new Map<string, Group>()
+  const groups = new Map<string, ViewerGroup>()
   const viewers = () => [...groups.values()].flatMap((group) => [...group.viewers])
   let size = 0
   let watched = new Set<string>()
@@ -71,7 +71,7 @@ export const createGroups = (panels: ReadonlyMap<string, LivePanel>): Groups => 
     isWatched: (name) => (name === undefined ? size > 0 : watched.has(name)),
     size: () => size,
     counts() {
-      const byForm: Counts['byForm'] = { html: 0, wall: 0, json: 0, text: 0 }
+      const byForm: GroupCounts['byForm'] = { html: 0, wall: 0, json: 0, text: 0 }
       const byPanel = Object.fromEntries([...panels.keys()].map((name) => [name, 0]))
       for (const { form, names, viewers: here } of groups.values()) {
         byForm[form] += here.size

@@ -5,8 +5,8 @@
 import type { Clock } from '../clock.ts'
 import { AppError } from '../errors.ts'
 import type { Log } from '../log.ts'
-import { createGroups, type Group, type Counts as GroupCounts } from './audiences.ts'
-import { checkedId, type Form, greetingOf, heartbeatOf, type Patch } from './messages.ts'
+import { createGroups, type GroupCounts, type ViewerGroup } from './audiences.ts'
+import { checkedId, greetingOf, heartbeatOf, type Patch, type StreamFormat } from './messages.ts'
 import { createNamedEvents } from './named-events.ts'
 import type { LivePanel } from './render.ts'
 import { parcel, storedPacket } from './shared-buffer.ts'
@@ -14,7 +14,7 @@ import { createUpdates } from './updates.ts'
 import { createViewer, type Sink, sendAll, type Viewer } from './viewer.ts'
 
 /** A change of a panel. A changed row that no longer exists counts as removed. */
-export type Change = {
+export type PanelChange = {
   rows?: readonly string[]
   /** New rows, each with the row before it. A new first row, or a new order, is `whole`. */
   added?: readonly { id: string; after: string }[]
@@ -29,7 +29,7 @@ export type Change = {
 /** A request for a stream. */
 export type Want = {
   panels: readonly string[]
-  form: Form
+  form: StreamFormat
   gzip: boolean
   lastEventId?: string | undefined
   /** The session or token that the stream belongs to, for `dismiss`. */
@@ -39,11 +39,11 @@ export type Want = {
 }
 
 /** `updates` and `dropped` (viewers disconnected for not reading) count since the start. */
-export type Counts = GroupCounts & { updates: number; dropped: number }
+export type HubCounts = GroupCounts & { updates: number; dropped: number }
 
 export type Audience = {
   owner?: string
-  form?: Form
+  form?: StreamFormat
   /** Whose streams do not get it. */
   except?: (owner: string | undefined) => boolean
 }
@@ -51,7 +51,7 @@ export type Audience = {
 export type Hub = {
   panel(name: string, panel: LivePanel): void
   /** Sent to all viewers after `beatMs`. */
-  changed(name: string, change: Change): void
+  changed(name: string, change: PanelChange): void
   /** Sends pending changes now, so that the row of an action is updated before its response. */
   flush(): void
   /** Sends a named event to all viewers or to some. Viewers who do not read miss it. */
@@ -65,7 +65,7 @@ export type Hub = {
    * end without an event.
    */
   drop(name: string, event: string): void
-  counts(): Counts
+  counts(): HubCounts
   /** Whether this panel, or any panel, has viewers. */
   isWatched(name?: string): boolean
   /** The id of the last update, as used in `lastEventId`. */
@@ -116,7 +116,7 @@ export const createHub = (options: HubOptions): Hub => {
     if (groups.size() > 0 && !isClosing) cancelHeartbeat = clock.after(heartbeatMs, heartbeat)
   }
 
-  const viewerFor = (group: Group, want: Want, sink: Sink) =>
+  const viewerFor = (group: ViewerGroup, want: Want, sink: Sink) =>
     createViewer({
       sink,
       clock,
@@ -133,7 +133,7 @@ export const createHub = (options: HubOptions): Hub => {
       },
     })
 
-  const gone = (group: Group, viewer: Viewer) => {
+  const gone = (group: ViewerGroup, viewer: Viewer) => {
     groups.leave(group, viewer)
     if (groups.size() > 0) return
     cancelHeartbeat?.()

@@ -14,7 +14,7 @@
  *
  * `topics.ts` does the last three lines for lists that exist only while they have viewers.
  */
-import type { Change } from './hub.ts'
+import type { PanelChange } from './hub.ts'
 import { checkedId, type Face, type Patch } from './messages.ts'
 import type { LivePanel } from './render.ts'
 
@@ -51,7 +51,7 @@ export type ListOptions<Row extends object, Model extends { rows: readonly Row[]
 export type LiveList<Model> = {
   panel: LivePanel
   /** Takes the new data and returns what changed; undefined = nothing. */
-  show(model: Model): Change | undefined
+  show(model: Model): PanelChange | undefined
 }
 
 export const liveList = <Row extends object, Model extends { rows: readonly Row[] }>(
@@ -108,7 +108,7 @@ export const liveList = <Row extends object, Model extends { rows: readonly Row[
   }
 }
 
-const hasOtherRows = ({ whole, added, removed }: Change = {}) =>
+const hasOtherRows = ({ whole, added, removed }: PanelChange = {}) =>
   Boolean(whole || added?.length || removed?.length)
 
 /** Returns a function that gives the changed parts of a row; undefined = more than parts changed. */
@@ -165,7 +165,7 @@ const changeBetween = <Row>(
   before: ReadonlyMap<string, Row>,
   now: ReadonlyMap<string, Row>,
   same: (a: Row, b: Row) => boolean,
-): Change | undefined => {
+): PanelChange | undefined => {
   const rows: string[] = []
   const added: { id: string; after: string }[] = []
   const removed: string[] = []

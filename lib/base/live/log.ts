@@ -13,7 +13,7 @@
  * A client that reconnects with its `Last-Event-ID` gets what was added since. New clients, and clients
  * that return too late, get the end of the log. In JSON, `from` is the offset of `text`.
  */
-import type { Change } from './hub.ts'
+import type { PanelChange } from './hub.ts'
 import type { LivePanel } from './render.ts'
 
 export type LogOptions = {
@@ -34,7 +34,7 @@ export type LogOptions = {
 export type LiveLog = {
   panel: LivePanel
   /** Takes the new length of the log, characters; undefined = it did not grow. */
-  grow(size: number): Change | undefined
+  grow(size: number): PanelChange | undefined
 }
 
 /** Most characters that a new reader gets by default. */

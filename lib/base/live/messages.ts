@@ -9,8 +9,9 @@ import { withoutInvisible } from '../invisible.ts'
 import { clean } from '../log.ts'
 
 export const forms = ['html', 'wall', 'json', 'text'] as const
-export type Form = (typeof forms)[number]
-export const isForm = (word: string): word is Form => (forms as readonly string[]).includes(word)
+export type StreamFormat = (typeof forms)[number]
+export const isForm = (word: string): word is StreamFormat =>
+  (forms as readonly string[]).includes(word)
 
 /** A panel in one format. `rows` leaves out rows that no longer exist. */
 export type Face<T> = {
@@ -88,7 +89,7 @@ const textPiece = (panel: string, delta: Delta<string>): string => {
 
 /** The changes of a panel in one format; the values come from the renderer of that format. */
 export const pieceOf = (
-  form: Form,
+  form: StreamFormat,
   { panel, target }: { panel: string; target: string },
   delta: Delta<unknown>,
 ): string => {
@@ -106,7 +107,7 @@ const dataLines = (data: string): string =>
  * The pieces of an update as one text; empty if there are none. Only the last event has the id, so
  * that a stream that breaks off before it repeats the whole update.
  */
-export const messageOf = (form: Form, pieces: readonly string[], id: string): string => {
+export const messageOf = (form: StreamFormat, pieces: readonly string[], id: string): string => {
   const full = pieces.filter((piece) => piece !== '').map(withoutInvisible)
   if (full.length === 0) return ''
   if (form === 'text') return full.join('')
@@ -119,7 +120,7 @@ export const messageOf = (form: Form, pieces: readonly string[], id: string): st
 const NAME = /^[a-z][a-z.-]*$/
 
 /** A named event, which htmx only dispatches as a DOM event. */
-export const eventOf = (form: Form, name: string, data: string): string => {
+export const eventOf = (form: StreamFormat, name: string, data: string): string => {
   if (!NAME.test(name))
     throw new AppError('broken', `${JSON.stringify(name)} cannot name an event.`)
   return form === 'text'
@@ -128,7 +129,7 @@ export const eventOf = (form: Form, name: string, data: string): string => {
 }
 
 /** Keeps a quiet stream open and detects dead connections, which only a write reveals. */
-export const heartbeatOf = (form: Form, words?: string): string => {
+export const heartbeatOf = (form: StreamFormat, words?: string): string => {
   if (form === 'text') return '# quiet\n'
   // A comment, which scripts do not see.
   return words === undefined ? ': quiet\n\n' : eventOf(form, 'beat', words)
@@ -138,4 +139,4 @@ export const heartbeatOf = (form: Form, words?: string): string => {
  * First line of a stream: reconnect after 1 s. EventSource waits 3 s by default, htmx 0.5 s and
  * then longer each time.
  */
-export const greetingOf = (form: Form): string => (form === 'text' ? '' : 'retry: 1000\n\n')
+export const greetingOf = (form: StreamFormat): string => (form === 'text' ? '' : 'retry: 1000\n\n')

@@ -4,8 +4,8 @@
  */
 import { messageOf as errorText } from '../errors.ts'
 import type { Log } from '../log.ts'
-import { type Delta, type Face, type Form, patchPiece, pieceOf } from './messages.ts'
-import { type Mark, newMark } from './replay.ts'
+import { type Delta, type Face, patchPiece, pieceOf, type StreamFormat } from './messages.ts'
+import { newMark, type PanelMark } from './replay.ts'
 
 /** A panel with a renderer per format; `target` is the id of its element. */
 export type LivePanel = {
@@ -22,9 +22,9 @@ export type LivePanel = {
   text?: Face<string>
 }
 
-export type Draw = (name: string, form: Form, mark: Mark) => string
+export type Draw = (name: string, form: StreamFormat, mark: PanelMark) => string
 
-export const wholeMark: Mark = { ...newMark(), whole: true }
+export const wholeMark: PanelMark = { ...newMark(), whole: true }
 
 export const createDraw =
   (panels: ReadonlyMap<string, LivePanel>, log: Log, failed: (name: string) => void): Draw =>
@@ -44,9 +44,9 @@ export const createDraw =
   }
 
 /** Renders each panel once per format for all groups of viewers. */
-export const drawnOnce = (draw: Draw, marks: ReadonlyMap<string, Mark>) => {
+export const drawnOnce = (draw: Draw, marks: ReadonlyMap<string, PanelMark>) => {
   const drawn = new Map<string, string>()
-  return (name: string, form: Form): string => {
+  return (name: string, form: StreamFormat): string => {
     const key = `${form} ${name}`
     const known = drawn.get(key)
     if (known !== undefined) return known
@@ -56,7 +56,11 @@ export const drawnOnce = (draw: Draw, marks: ReadonlyMap<string, Mark>) => {
   }
 }
 
-const deltaOf = (face: Face<unknown>, form: Form, { whole, from, rows }: Mark): Delta<unknown> => {
+const deltaOf = (
+  face: Face<unknown>,
+  form: StreamFormat,
+  { whole, from, rows }: PanelMark,
+): Delta<unknown> => {
   // The last line of a text log may be unfinished, so no line break is appended.
   if (whole)
     return face.since && form === 'text' ? { added: face.whole() } : { whole: face.whole() }

@@ -5,7 +5,7 @@
 import type { Patch } from './messages.ts'
 
 /** Pending changes of one panel: the whole panel, or single rows. */
-export type Mark = {
+export type PanelMark = {
   whole: boolean
   rows: Map<string, RowMark>
   /** Of a log: the offset of the first new character. */
@@ -14,9 +14,9 @@ export type Mark = {
 }
 /** `after` is the id of the row before an added one. */
 export type RowMark = 'changed' | 'removed' | { after: string }
-export type Marks = Map<string, Mark>
+export type Marks = Map<string, PanelMark>
 
-export const newMark = (): Mark => ({ whole: false, rows: new Map() })
+export const newMark = (): PanelMark => ({ whole: false, rows: new Map() })
 
 export type Recent = {
   push(seq: number, marks: Marks): void

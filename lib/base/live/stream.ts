@@ -6,7 +6,7 @@
  */
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http'
 import type { Hub, Want } from './hub.ts'
-import { type Form, isForm } from './messages.ts'
+import { isForm, type StreamFormat } from './messages.ts'
 import { LAST_CHUNK } from './shared-buffer.ts'
 import type { Sink } from './viewer.ts'
 
@@ -28,7 +28,13 @@ export const wantOf = (
 const takesGzip = (accepted: string) =>
   accepted.split(',').some((one) => /^\s*(x-)?gzip\s*(;\s*q=(1|0\.0*[1-9]).*)?$/i.test(one))
 
-const headersFor = ({ form, gzip }: { form: Form; gzip: boolean }): Record<string, string> => ({
+const headersFor = ({
+  form,
+  gzip,
+}: {
+  form: StreamFormat
+  gzip: boolean
+}): Record<string, string> => ({
   'Content-Type': `${form === 'text' ? 'text/plain' : 'text/event-stream'}; charset=utf-8`,
   'Cache-Control': 'no-store, no-transform',
   // Without this header, nginx delays the response until its buffer is full.

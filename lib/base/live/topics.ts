@@ -5,13 +5,13 @@
 import { type Clock, seconds } from '../clock.ts'
 import { messageOf } from '../errors.ts'
 import type { Log } from '../log.ts'
-import type { Change, Hub } from './hub.ts'
+import type { Hub, PanelChange } from './hub.ts'
 import type { LivePanel } from './render.ts'
 
-export type Topic = {
+export type LiveTopic = {
   panel: LivePanel
   /** Reads the current data and returns what changed. */
-  look(): Change | undefined | Promise<Change | undefined>
+  look(): PanelChange | undefined | Promise<PanelChange | undefined>
   /** Milliseconds until it is read again; without it, only after `touch`. */
   every?(): number
   /** Whether it is complete. Its streams are ended then. */
@@ -22,7 +22,7 @@ export type Topic = {
 
 export type Topics = {
   /** Creates the topic unless it exists, and updates it for a new stream. */
-  open(name: string, make: () => Topic): void | Promise<void>
+  open(name: string, make: () => LiveTopic): void | Promise<void>
   /** Schedules a reading of the topic. Several calls share one reading. */
   touch(name: string): void
   close(): void
@@ -44,7 +44,7 @@ const SHARE = 10
 const KEEP_MS = seconds(60)
 
 type Entry = {
-  topic: Topic
+  topic: LiveTopic
   restMs: number
   isTouched: boolean
   /** True until the first reading. */
@@ -85,7 +85,7 @@ export const createTopics = (options: TopicsOptions): Topics => {
     })
   }
 
-  const show = (name: string, entry: Entry, change: Change | undefined) => {
+  const show = (name: string, entry: Entry, change: PanelChange | undefined) => {
     if (entries.get(name) !== entry) return
     // The earlier state of a removed topic is unknown, so a client that returns gets all of it.
     if (entry.isNew) hub.changed(name, { whole: true })

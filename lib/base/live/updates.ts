@@ -2,11 +2,11 @@
 import { type Clock, isWithin } from '../clock.ts'
 import { AppError } from '../errors.ts'
 import type { Log } from '../log.ts'
-import type { Group, Groups } from './audiences.ts'
-import type { Change } from './hub.ts'
+import type { Groups, ViewerGroup } from './audiences.ts'
+import type { PanelChange } from './hub.ts'
 import { checkedId, messageOf } from './messages.ts'
 import { createDraw, drawnOnce, type LivePanel, wholeMark } from './render.ts'
-import { createRecent, type Mark, type Marks, newMark } from './replay.ts'
+import { createRecent, type Marks, newMark, type PanelMark } from './replay.ts'
 import { type Parcel, parcel } from './shared-buffer.ts'
 import { sendAll } from './viewer.ts'
 
@@ -38,7 +38,7 @@ export const createUpdates = ({ panels, groups, clock, log, beatMs }: Options) =
 
   const id = () => `${epoch}-${seq}`
 
-  const markOf = (name: string): Mark => {
+  const markOf = (name: string): PanelMark => {
     const mark = pending.get(name) ?? newMark()
     pending.set(name, mark)
     return mark
@@ -64,7 +64,7 @@ export const createUpdates = ({ panels, groups, clock, log, beatMs }: Options) =
     for (const mark of marks.values()) mark.patch = undefined
   }
 
-  const wholeOf = (group: Group): Parcel => {
+  const wholeOf = (group: ViewerGroup): Parcel => {
     const now = clock.now()
     if (group.whole && isWithin(group.whole.at, WHOLE_MS, now)) return group.whole.parcel
     const pieces = group.names.map((name) => draw(name, group.form, wholeMark))
@@ -75,7 +75,7 @@ export const createUpdates = ({ panels, groups, clock, log, beatMs }: Options) =
   }
 
   /** The rows since the last update that the viewer received, or the complete frame. */
-  const firstFrame = (group: Group, lastEventId = ''): Parcel => {
+  const firstFrame = (group: ViewerGroup, lastEventId = ''): Parcel => {
     const [, theirs, number] = /^(\w+)-(\d{1,15})$/.exec(lastEventId) ?? []
     const marks = theirs === epoch ? recent.since(Number(number), group.names) : undefined
     if (!marks) return wholeOf(group)
@@ -84,7 +84,7 @@ export const createUpdates = ({ panels, groups, clock, log, beatMs }: Options) =
   }
 
   return {
-    changed(name: string, change: Change) {
+    changed(name: string, change: PanelChange) {
       if (!panels.has(name)) throw new AppError('broken', `The panel ${name} is not registered.`)
       if (isEmpty(change)) return
       // A patch starts from the state before its change, which viewers lack if another is pending.
@@ -105,10 +105,10 @@ export const createUpdates = ({ panels, groups, clock, log, beatMs }: Options) =
   }
 }
 
-const isEmpty = ({ rows, added, removed, whole, from }: Change) =>
+const isEmpty = ({ rows, added, removed, whole, from }: PanelChange) =>
   !whole && from === undefined && !rows?.length && !added?.length && !removed?.length
 
-const addChange = (mark: Mark, change: Change) => {
+const addChange = (mark: PanelMark, change: PanelChange) => {
   const { rows = [], added = [], removed = [], whole = false, from, patch } = change
   mark.patch = patch
   mark.whole ||= whole

@@ -4,7 +4,7 @@
  * for a stalled client used 47 MB of memory (measured).
  */
 import type { Clock } from '../clock.ts'
-import type { Form } from './messages.ts'
+import type { StreamFormat } from './messages.ts'
 import { gzipHead, type Packet, type Parcel, parcel } from './shared-buffer.ts'
 
 /** Receives the bytes of a stream; `stream.ts` creates one for each kind of host. */
@@ -21,7 +21,7 @@ export type Sink = {
 }
 
 export type Viewer = {
-  readonly form: Form
+  readonly form: StreamFormat
   readonly owner: string | undefined
   /** A number that grows with each new viewer. */
   readonly since: number
@@ -36,7 +36,7 @@ export type Viewer = {
 export type ViewerOptions = {
   sink: Sink
   clock: Clock
-  form: Form
+  form: StreamFormat
   gzip: boolean
   owner: string | undefined
   since: number

@@ -8,20 +8,20 @@ import { classifyName, isTableOfSecrets } from './names.ts'
 import { findInOutput } from './output.ts'
 import { SECRET_PATTERNS } from './patterns.ts'
 import { findInAnyText, findInDirective, findInSettings, isFileOfSecrets } from './places.ts'
-import { findChosen, findKeyLines, findRandom, isHarmless, type Span } from './shapes.ts'
-import { type Line, opensBlock, readLines } from './structure.ts'
+import { findChosen, findKeyLines, findRandom, isHarmless, type TextRange } from './shapes.ts'
+import { opensBlock, readLines, type StructuredLine } from './structure.ts'
 
 /** A line and its hidden parts, in their order. */
-export type MaskedLine = { text: string; hidden: Span[] }
+export type MaskedLine = { text: string; hidden: TextRange[] }
 
-const shift = (spans: Span[], by: number): Span[] =>
+const shift = (spans: TextRange[], by: number): TextRange[] =>
   spans.map(([start, end]) => [start + by, end + by])
 
-const readOwnValue = ({ text, valueAt }: Line): Span =>
+const readOwnValue = ({ text, valueAt }: StructuredLine): TextRange =>
   readValue(text, valueAt, text.startsWith('<') ? /<\// : undefined)
 
 /** Finds the values whose name stands in an earlier line. */
-const findByStructure = (line: Line): Span[] => {
+const findByStructure = (line: StructuredLine): TextRange[] => {
   const { text, name, valueAt, parent, isComment, isItem } = line
   if (line.continuesSecret) return [[0, text.length]]
   if (opensBlock(text.slice(valueAt)) || text.endsWith('{') || (isComment && !isItem)) return []
@@ -46,7 +46,7 @@ const findByStructure = (line: Line): Span[] => {
 }
 
 /** Finds what is not plainly harmless, though nothing says that it is a secret. */
-const findUnsure = ({ text, name, valueAt, parent, isComment }: Line): Span[] => {
+const findUnsure = ({ text, name, valueAt, parent, isComment }: StructuredLine): TextRange[] => {
   // A word by itself is a switch, such as `skip-name-resolve`, or a name in a list.
   if (/^[a-z]+-[a-z-]+$/.test(text)) return []
   const value = text.slice(valueAt)
@@ -62,7 +62,7 @@ const BEFORE_PASSWORD =
   /^[\w.*-]+:[\d*]+:[\w*-]+:[\w*-]+:|^(?:\[[\w.-]+\](?::\d+)?\s+)?[\w.@-]+:(?=.)/
 
 /** In a file of passwords, only names, hosts and users are shown. */
-const findInFileOfSecrets = (line: Line): Span[] => {
+const findInFileOfSecrets = (line: StructuredLine): TextRange[] => {
   const { text, name, valueAt, isComment } = line
   const isAssigned = /[=:>]/.test(text.slice(0, valueAt))
   if (/^\[[\w .-]+\]$/.test(text) || (isComment && !isAssigned && text.includes(' '))) return []
@@ -74,7 +74,11 @@ const findInFileOfSecrets = (line: Line): Span[] => {
   return isShown ? [] : [readOwnValue(line)]
 }
 
-const findInLine = (line: Line, path: string | undefined, spared?: RegExp): Span[] => {
+const findInLine = (
+  line: StructuredLine,
+  path: string | undefined,
+  spared?: RegExp,
+): TextRange[] => {
   const { text, isComment } = line
   const sure = [...findByStructure(line), ...findInDirective(text)]
   if (path === undefined) return [...sure, ...findNamed(text, 'output')]
@@ -87,9 +91,9 @@ const findInLine = (line: Line, path: string | undefined, spared?: RegExp): Span
 }
 
 /** The patterns take quotes for a part of the value, and know no references. */
-const findByPatterns = (content: string): Span[] =>
+const findByPatterns = (content: string): TextRange[] =>
   SECRET_PATTERNS.flatMap((pattern) => [...content.matchAll(pattern)]).flatMap(
-    ({ 0: whole, 1: kept = '', index }): Span[] => {
+    ({ 0: whole, 1: kept = '', index }): TextRange[] => {
       const value = whole.slice(kept.length)
       if (/^["']?(?:\$?\{|\[|os\.|!(?:secret|env_var|include)$)/.test(value)) return []
       if (/^[-?]/.test(value) && kept.endsWith(':')) return []
@@ -101,10 +105,10 @@ const findByPatterns = (content: string): Span[] =>
 /** Returns 1 for each character that is hidden. */
 const markSecrets = (path: string | undefined, content: string, spared?: RegExp): Uint8Array => {
   const isHidden = new Uint8Array(content.length)
-  const hide = (spans: Span[]): void => {
+  const hide = (spans: TextRange[]): void => {
     for (const span of spans) isHidden.fill(1, ...span)
   }
-  const isValue = (span: Span): boolean => !isHarmless(content.slice(...span))
+  const isValue = (span: TextRange): boolean => !isHarmless(content.slice(...span))
   hide(findKnownSecrets(content))
   hide([...findByPatterns(content), ...findInAnyText(content)].filter(isValue))
   if (path === undefined) hide([...findKeyLines(content), ...findInOutput(content).filter(isValue)])
@@ -146,7 +150,7 @@ export const findSecrets = (
   markInNotes(isHidden, content, path)
   let start = 0
   return content.split('\n').map((text) => {
-    const hidden: Span[] = []
+    const hidden: TextRange[] = []
     const end = text.trimEnd().length
     for (let at = text.length - text.trimStart().length; at < end; at++) {
       if (!isHidden[start + at]) continue

@@ -4,7 +4,7 @@
  */
 import { encodingsOf, isDistinct, partsOf } from './forms.ts'
 import { SECRET_PATTERNS, TOKENS } from './patterns.ts'
-import type { Span } from './shapes.ts'
+import type { TextRange } from './shapes.ts'
 
 export const STARS = '***'
 /** For the output of agents. It must not occur in ordinary text, as stars do in Markdown. */
@@ -62,8 +62,8 @@ const listKnownForms = (): string[] => {
 /** Only the values that Jarvis knows, for text that must otherwise stay exact. JSON stays valid. */
 export const withoutKnownSecrets = (text: string): string => replaced(text, listKnownForms(), STARS)
 
-export const findKnownSecrets = (text: string): Span[] => {
-  const spans: Span[] = []
+export const findKnownSecrets = (text: string): TextRange[] => {
+  const spans: TextRange[] = []
   for (const form of listKnownForms())
     for (let at = text.indexOf(form); at >= 0; at = text.indexOf(form, at + form.length))
       spans.push([at, at + form.length])

@@ -1,6 +1,6 @@
 /** Finds the values that follow the name of a secret within one line, in any syntax. Pure. */
 import { classifyName } from './names.ts'
-import { isHarmless, looksChosen, type Span } from './shapes.ts'
+import { isHarmless, looksChosen, type TextRange } from './shapes.ts'
 
 /** A comment may be a setting that is switched off. In the output of a program, most lines are sentences. */
 export type LineKind = 'setting' | 'comment' | 'output'
@@ -26,7 +26,7 @@ const END_OF_WORD = /\s|[&;,][\w .-]{1,40}=|["',;)}\]]{1,4}(?:\s|$)|["']?,["']|[
 const END_OF_LINE = /\s#\s|\s(?:\d{1,3}\.){3}\d|(?<=\}) #|["']?(?: ?\);|[,;]| \\| \{| -->)?$/
 
 /** Returns the value that begins at `from`. With a stray or missing quote, it reaches to the end of the line. */
-export const readValue = (line: string, from: number, end: RegExp = END_OF_LINE): Span => {
+export const readValue = (line: string, from: number, end: RegExp = END_OF_LINE): TextRange => {
   const rest = line.slice(from)
   const quoted = QUOTED.exec(rest)?.indices?.[2]
   if (quoted) return [from + quoted[0], from + quoted[1]]
@@ -44,14 +44,14 @@ export const readValue = (line: string, from: number, end: RegExp = END_OF_LINE)
 const LOOKUP =
   /^(?:os\.)?(?:environ(?:\.get)?|getenv|env)[([]["'][A-Z_]*(?:PASSWORD|PASS|SECRET|KEY|TOKEN)["']/
 
-type Place = { before: string; name: string; separator: string; rest: string }
+type NamedPosition = { before: string; name: string; separator: string; rest: string }
 
-const isFirst = ({ before, separator }: Place): boolean =>
+const isFirst = ({ before, separator }: NamedPosition): boolean =>
   /^(?:export |set |ENV )?["'$]?$/.test(before) ||
   (/^(?:[a-z]+ ){1,3}$/i.test(before) && separator.includes(' = '))
 
 /** Only a colon or blanks follow the name here. */
-const isSentence = (place: Place, kind: LineKind): boolean => {
+const isSentence = (place: NamedPosition, kind: LineKind): boolean => {
   const { before, separator, rest } = place
   const [word = '', next] = rest.split(/\s+/)
   const hasColon = separator.includes(':')
@@ -64,7 +64,7 @@ const isSentence = (place: Place, kind: LineKind): boolean => {
 }
 
 /** A word such as "password" also occurs in sentences, paths and lists. */
-const isSetting = (place: Place, kind: LineKind): boolean => {
+const isSetting = (place: NamedPosition, kind: LineKind): boolean => {
   const { before, name, separator, rest } = place
   if (before.endsWith('/') && (!separator.includes('=') || before.endsWith('</'))) return false
   if (/^\{(?:$|[\s"'{$]|\w+:)|^\[\s*\{/.test(rest) && !/^(?:tokens|passwords)$/.test(name))
@@ -81,7 +81,7 @@ const isSetting = (place: Place, kind: LineKind): boolean => {
   return !isSentence(place, kind)
 }
 
-const chooseEnd = (place: Place): RegExp => {
+const chooseEnd = (place: NamedPosition): RegExp => {
   const { before, name, separator, rest } = place
   if (/(?<!=)>/.test(separator)) return /\]\]>|<\//
   if (before.endsWith('${')) return /\}/
@@ -94,22 +94,22 @@ const chooseEnd = (place: Place): RegExp => {
 }
 
 /** `anna:PASSWORD`, but neither `1000:1000` nor `www-data:www-data`. */
-export const findAfterUser = (line: string, [start, end]: Span): Span[] => {
+export const findAfterUser = (line: string, [start, end]: TextRange): TextRange[] => {
   const [user] =
     /^\[?["']?([\w.@-]+)[:;%|](?![\w ]+=|\/\/|\d{1,5}$|\1$|\s)/.exec(line.slice(start, end)) ?? []
   return user ? [[start + user.length, end]] : []
 }
 
 /** In <add key="Port" value="80"/>, the key is the name of a setting. */
-const namesSetting = ({ before, rest }: Place): boolean =>
+const namesSetting = ({ before, rest }: NamedPosition): boolean =>
   /^["'][\w.:-]*["'](?:>|,? *"?value)/i.test(rest) || / value="[^"]*" $/.test(before)
 
 /** Only so many characters around a name are looked at, which keeps the time linear. */
 const AROUND = 120
 
 /** `line` has no indent, and no sign of a comment or a list. */
-export const findNamed = (line: string, kind: LineKind): Span[] => {
-  const spans: Span[] = []
+export const findNamed = (line: string, kind: LineKind): TextRange[] => {
+  const spans: TextRange[] = []
   let done = 0
   for (const { 0: name, index } of line.matchAll(NAME)) {
     const meaning = index < done ? 'plain' : classifyName(name)

@@ -4,7 +4,7 @@
  */
 import { percentDecoded } from './forms.ts'
 import { classifyName } from './names.ts'
-import { isRandom, looksChosen, type Span } from './shapes.ts'
+import { isRandom, looksChosen, type TextRange } from './shapes.ts'
 
 /** Only so many characters before a value and of it are looked at, which keeps the time linear. */
 const BEFORE = 100
@@ -50,7 +50,7 @@ const isSecretInQuery = (name: string, value: string): boolean => {
   return words.some((word) => looksRandom(word) || looksChosen(word))
 }
 
-const findInQueries = (text: string): Span[] =>
+const findInQueries = (text: string): TextRange[] =>
   [...text.matchAll(QUERY)]
     .filter(([, name, value]) => isSecretInQuery(name!, value!))
     .map(({ indices }) => indices![2]!)
@@ -61,7 +61,7 @@ const WEB_PATH =
 /** A bundler puts a checksum into the name of a file. */
 const ASSET = /^\.(?:m?js|css|map|woff2?|svg|deb)\b/
 
-const findInPaths = (text: string): Span[] =>
+const findInPaths = (text: string): TextRange[] =>
   [...text.matchAll(WEB_PATH)].flatMap(({ 1: path = '', indices }) => {
     if (/^\/(?:etc|var|usr|opt|srv|run|mnt|tmp|dev|sys|home|data)\//.test(path)) return []
     return [...path.matchAll(/(?<![\w+~-])(?:[a-z]{3,12}-(?=\w{16}))?([\w+~-]{8,}=*)/dg)]
@@ -74,7 +74,7 @@ const findInPaths = (text: string): Span[] =>
             (looksChosen(part!) && (namesSecret(folder) || /^[A-Z][a-z]+\d{2,}$/.test(part!))))
         )
       })
-      .map((part): Span => {
+      .map((part): TextRange => {
         const [start, end] = part.indices![1]!
         return [indices![1]![0] + start, indices![1]![0] + end]
       })
@@ -145,15 +145,15 @@ const isSecretWord = (word: string, before: string): boolean => {
   return isAnnounced(before)
 }
 
-const findWords = (text: string): Span[] =>
-  [...text.matchAll(WORD)].flatMap(({ 0: whole, index }): Span[] => {
+const findWords = (text: string): TextRange[] =>
+  [...text.matchAll(WORD)].flatMap(({ 0: whole, index }): TextRange[] => {
     const word = whole.replace(/(?<!\.)\.+$/, '')
     return isSecretWord(word.slice(0, LONGEST_JUDGED), readBefore(text, index))
       ? [[index, index + word.length]]
       : []
   })
 
-export const findInOutput = (text: string): Span[] => [
+export const findInOutput = (text: string): TextRange[] => [
   ...findInQueries(text),
   ...findInPaths(text),
   ...findWords(text),

@@ -1,5 +1,5 @@
 /** Finds the secrets that have no name, and are known by their place in an address, a directive or a file. Pure. */
-import type { Span } from './shapes.ts'
+import type { TextRange } from './shapes.ts'
 
 /** In all these patterns, each group is a secret. */
 const ANYWHERE: readonly RegExp[] = [
@@ -50,13 +50,13 @@ const DIRECTIVES: readonly RegExp[] = [
   /^CERTIDENT\s+"[^"]*"\s+(.+)/dg,
 ]
 
-const listGroups = (text: string, patterns: readonly RegExp[]): Span[] =>
+const listGroups = (text: string, patterns: readonly RegExp[]): TextRange[] =>
   patterns.flatMap((pattern) => [...text.matchAll(pattern)].map(({ indices }) => indices![1]!))
 
-export const findInAnyText = (text: string): Span[] => listGroups(text, ANYWHERE)
-export const findInSettings = (text: string): Span[] => listGroups(text, IN_SETTINGS)
+export const findInAnyText = (text: string): TextRange[] => listGroups(text, ANYWHERE)
+export const findInSettings = (text: string): TextRange[] => listGroups(text, IN_SETTINGS)
 /** `line` has no indent. */
-export const findInDirective = (line: string): Span[] => listGroups(line, DIRECTIVES)
+export const findInDirective = (line: string): TextRange[] => listGroups(line, DIRECTIVES)
 
 export const isFileOfSecrets = (path: string): boolean =>
   /(?:secret|passw|pgpass|pwfile|credential|creds|token|userlist|shadow)[^/]{0,60}$|\/\.?secrets\/|[/._-](?:users|auth|pass|pw|key|psk|cookie)(?:\.txt)?$/i.test(

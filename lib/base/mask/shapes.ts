@@ -1,6 +1,6 @@
 /** Tells from the look of a value whether it may be a secret. Pure. */
 
-export type Span = [start: number, end: number]
+export type TextRange = [start: number, end: number]
 
 const SWITCH =
   /^(?:[^\p{L}\d]{0,3}|-?\d{1,3}|\d{1,4} ?(?:ms|[smhd])|true|false|yes|no|on|off|none|null|nil|auto|always|never|(?:en|dis)abled?|required|optional|plain|basic|digest|login|file|internal|ldap|oidc|pam|md5|sha-?\d+|bcrypt|argon2\w{0,2})$/iu
@@ -33,7 +33,11 @@ const isRandomPiece = (piece: string): boolean => {
 export const isRandom = (word: string): boolean =>
   HEX.test(word) || IN_GROUPS.test(word) || word.split(/[^A-Za-z\d]/).some(isRandomPiece)
 
-export const findAll = (text: string, pattern: RegExp, fits: (word: string) => boolean): Span[] =>
+export const findAll = (
+  text: string,
+  pattern: RegExp,
+  fits: (word: string) => boolean,
+): TextRange[] =>
   [...text.matchAll(pattern)]
     .filter(([word]) => fits(word))
     .map(({ 0: word, index }) => [index, index + word.length])
@@ -44,7 +48,7 @@ const NO_VALUE =
 const keepValues = (text: string): string => text.replace(NO_VALUE, (one) => ' '.repeat(one.length))
 const BASE64 = /(?<![\w+/.-])(?!\/\/)[A-Za-z\d+/]{20,}={0,2}(?![\w.+/-])/g
 
-export const findRandom = (text: string): Span[] => {
+export const findRandom = (text: string): TextRange[] => {
   const rest = keepValues(text)
   return [
     ...findAll(
@@ -70,20 +74,20 @@ const hasBothCases = (word: string): boolean =>
  * Output may begin in the middle of a private key, and a logger may put text around each line. The last line is
  * shorter, so it is known by having as much text around it as the line above.
  */
-export const findKeyLines = (text: string): Span[] => {
+export const findKeyLines = (text: string): TextRange[] => {
   let offset = 0
   let above: { before: number; after: number } | undefined
   return text.split('\n').flatMap((line) => {
     const spans = findAll(line, WRAPPED_BASE64, hasBothCases)
     const [full] = spans
     if (above && !full) {
-      const last: Span = [above.before, Math.max(0, line.length - above.after)]
+      const last: TextRange = [above.before, Math.max(0, line.length - above.after)]
       if (SHORTER_BASE64.test(line.slice(...last))) spans.push(last)
     }
     above = full && { before: full[0], after: line.length - full[1] }
     const start = offset
     offset += line.length + 1
-    return spans.map(([from, to]): Span => [start + from, start + to])
+    return spans.map(([from, to]): TextRange => [start + from, start + to])
   })
 }
 
@@ -107,7 +111,7 @@ export const looksChosen = (word: string): boolean =>
   !ORDINARY.some((shape) => shape.test(word))
 
 /** A word beside a slash is part of a path, and a word before `=` is a name. */
-export const findChosen = (text: string): Span[] =>
+export const findChosen = (text: string): TextRange[] =>
   findAll(
     keepValues(text),
     /[^\s"'`,;:=<>()[\]{}|]+=?/g,

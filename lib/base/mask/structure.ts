@@ -4,7 +4,7 @@
  */
 import { classifyName } from './names.ts'
 
-export type Line = {
+export type StructuredLine = {
   /** The line without its indent and the signs of a comment or a list. `start` is its offset in the file. */
   text: string
   start: number
@@ -46,8 +46,8 @@ const findCloser = (value: string): string | undefined => {
 const isInside = (block: Block, indent: number, isBare: boolean): boolean =>
   indent > block.indent || (indent === block.indent && isBare)
 
-export const readLines = (content: string): Line[] => {
-  const lines: Line[] = []
+export const readLines = (content: string): StructuredLine[] => {
+  const lines: StructuredLine[] = []
   const blocks: Block[] = []
   let [offset, section, announced] = [0, '', '']
   for (const raw of content.split('\n')) {

@@ -1,12 +1,16 @@
 import { conjugate, type Phrase } from '../action-names.ts'
 import { UPDATE_SCHEDULE } from '../requester.ts'
-import type { Progress } from './facts.ts'
+import type { ActionProgress } from './facts.ts'
 
 /** It takes the place of a name where the page knows that its reader has acted. */
 export const YOU = 'You'
 
 /** `alice started 303 web.` */
-export const actionSentence = (by: string, phrase: Phrase, outcome: Progress | 'tried'): string => {
+export const actionSentence = (
+  by: string,
+  phrase: Phrase,
+  outcome: ActionProgress | 'tried',
+): string => {
   const who = by === UPDATE_SCHEDULE ? 'The update schedule' : by
   const [plain, past] = [conjugate(phrase, 'plain'), conjugate(phrase, 'past')]
   return {

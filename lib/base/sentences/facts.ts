@@ -7,13 +7,20 @@ import type { Phrase } from '../action-names.ts'
 import type { OutcomeCode } from '../errors.ts'
 
 /** The state of an action; `begun`: it has started a job, which goes on. */
-export type Progress = 'running' | 'begun' | 'done' | 'warnings' | 'failed' | 'stopped' | 'unknown'
+export type ActionProgress =
+  | 'running'
+  | 'begun'
+  | 'done'
+  | 'warnings'
+  | 'failed'
+  | 'stopped'
+  | 'unknown'
 
 /** What an action has done to the application with this id. Its arguments may hold a name or an id. */
-export type Effect = { application: string; phrase: Phrase }
+export type ApplicationEffect = { application: string; phrase: Phrase }
 
 export type ActionFacts = {
-  effect?: Effect | undefined
+  effect?: ApplicationEffect | undefined
   /** The job that it has started. */
   job?: number | undefined
   /** What was read back: `302 adguard is running.` */
@@ -29,7 +36,7 @@ export type LoggedAction = {
   /** `Start 303 web` */
   name: string
   phrase: Phrase
-  outcome: Progress
+  outcome: ActionProgress
   id?: number | undefined
   tool?: string | undefined
   job?: number | undefined

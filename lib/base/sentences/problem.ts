@@ -52,7 +52,7 @@ export type Told = {
 }
 
 /** `headline` has no full stop. `why` holds whole sentences, and may be empty. */
-export type Account = { headline: string; why: string[] }
+export type ProblemAccount = { headline: string; why: string[] }
 
 export const findEvidence = (
   { evidence = [] }: Pick<Told, 'evidence'>,
@@ -104,7 +104,7 @@ const describeEvidence = ({ evidence = [], words }: Told): string[] =>
 export const headlineTemplate = ({ words, says }: Told): string =>
   words?.headline ?? `{name} ${says}`
 
-export const describeProblem = (told: Told): Account => ({
+export const describeProblem = (told: Told): ProblemAccount => ({
   headline: fillName(headlineTemplate(told), told),
   why: [
     ...(told.words?.changed ? [told.words.changed] : []),

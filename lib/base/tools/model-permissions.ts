@@ -1,11 +1,11 @@
 /** The guests in which an admin lets a model fix outages unasked. Pure. */
-import type { Identity } from '../ownership.ts'
+import type { OwnershipFacts } from '../ownership.ts'
 
 /** `id` is the name of a paid provider, or `local` with the name of its model. */
 export type Fixer = { id: string; title: string; side: 'local' | 'paid' }
 
 /** `model` is the id of a `Fixer`, because a permission for one provider holds for no other. `at` in ms. */
-export type ModelPermission = { model: string; identity: Identity; by: string; at: number }
+export type ModelPermission = { model: string; identity: OwnershipFacts; by: string; at: number }
 
 /** By the key of the guest, such as `guest/303`. */
 export type ModelPermissions = Readonly<Record<string, ModelPermission>>

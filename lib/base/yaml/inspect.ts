@@ -4,7 +4,7 @@ import { limits, limitText } from '../limits.ts'
 
 export const TOO_DEEP = `is nested too deeply: ${limitText(limits.depth)}`
 
-export type Inspection = {
+export type YamlInspection = {
   /** What each alias stands for. */
   targets: Map<Alias, Node>
   flaws: { node: Node; text: string }[]
@@ -14,8 +14,8 @@ export type Inspection = {
 type Extent = { size: number; height: number }
 const NOTHING: Extent = { size: 1, height: 0 }
 
-export const inspect = (root: unknown): Inspection => {
-  const { targets, flaws }: Inspection = { targets: new Map(), flaws: [] }
+export const inspect = (root: unknown): YamlInspection => {
+  const { targets, flaws }: YamlInspection = { targets: new Map(), flaws: [] }
   const anchors = new Map<string, Node>()
   const extents = new Map<Node, Extent>()
   let repeated = 0

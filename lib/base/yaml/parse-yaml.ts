@@ -13,7 +13,7 @@ import {
 import { messageOf } from '../errors.ts'
 import { limits, limitText } from '../limits.ts'
 import { documentOf } from './document.ts'
-import { type Inspection, inspect } from './inspect.ts'
+import { inspect, type YamlInspection } from './inspect.ts'
 
 export type Path = readonly PropertyKey[]
 
@@ -118,15 +118,15 @@ export const firstMistakes = <T>(found: readonly T[], describe: (one: T) => Mist
 }
 
 /** `isWhole`: the path exists to its end. */
-type Place = { key?: Node | undefined; value: Node | null; isWhole: boolean }
+type YamlPosition = { key?: Node | undefined; value: Node | null; isWhole: boolean }
 
-type Targets = Inspection['targets']
+type Targets = YamlInspection['targets']
 
 const targetOf = (node: unknown, targets: Targets): unknown =>
   isAlias(node) ? targets.get(node) : node
 
-const placeIn = (root: unknown, path: Path, targets: Targets): Place => {
-  let place: Place = { value: root as Node | null, isWhole: true }
+const placeIn = (root: unknown, path: Path, targets: Targets): YamlPosition => {
+  let place: YamlPosition = { value: root as Node | null, isWhole: true }
   for (const step of path) {
     const next = childOf(place.value, step, targets)
     if (!next) return { ...place, isWhole: false }
@@ -152,7 +152,11 @@ const pairsOf = (map: YAMLMap): Map<string, Pair> => {
 }
 
 /** What comes from an anchor has its place there. */
-const childOf = (parent: unknown, step: PropertyKey, targets: Targets): Place | undefined => {
+const childOf = (
+  parent: unknown,
+  step: PropertyKey,
+  targets: Targets,
+): YamlPosition | undefined => {
   const node = targetOf(parent, targets)
   if (isSeq(node)) {
     const value = node.items[Number(step)] as Node | undefined

@@ -9,7 +9,7 @@ import type { Application } from './types.ts'
 /** `isLocal`: its proxy runs on the machine of the application. */
 export type ProxiedSite = VirtualHost & { isLocal: boolean }
 
-export type Surroundings = {
+export type AddressContext = {
   /** The IP address and the name of its machine. */
   address: string | undefined
   machineName: string | undefined
@@ -35,10 +35,10 @@ const toUrl = (host: string, port: number): string | undefined =>
     `${TLS_PORTS.includes(port) ? 'https' : 'http'}://${host.includes(':') ? `[${host}]` : host}:${port}/`,
   )
 
-const listPorts = ({ services }: Application, { inside }: Surroundings) =>
+const listPorts = ({ services }: Application, { inside }: AddressContext) =>
   (inside?.ports ?? []).filter(({ owner }) => services.some(({ name }) => name === owner?.name))
 
-const leadsTo = (site: ProxiedSite, application: Application, around: Surroundings): boolean => {
+const leadsTo = (site: ProxiedSite, application: Application, around: AddressContext): boolean => {
   if (!site.upstream) return false
   const { host, port } = site.upstream
   // Compose names a container PROJECT-SERVICE-1, and its neighbours reach it as SERVICE.
@@ -59,7 +59,7 @@ const leadsTo = (site: ProxiedSite, application: Application, around: Surroundin
 const isNamedAfter = (host: string, { name, foundName = name }: Application): boolean =>
   squeeze(host.split('.')[0]!) === squeeze(foundName)
 
-const findSite = (application: Application, around: Surroundings): string | undefined => {
+const findSite = (application: Application, around: AddressContext): string | undefined => {
   const leading = around.sites.filter((one) => leadsTo(one, application, around))
   const isNamed = ({ name }: ProxiedSite): boolean => isNamedAfter(name, application)
   const site =
@@ -70,7 +70,7 @@ const findSite = (application: Application, around: Surroundings): string | unde
 }
 
 /** A proxy has the checks of the sites that it passes on, and those are not its own page. */
-const findChecked = ({ checks, sites }: Surroundings): string | undefined => {
+const findChecked = ({ checks, sites }: AddressContext): string | undefined => {
   const urls = checks
     .flatMap(({ http }) => (http ? new URL(http) : []))
     .filter(({ hostname }) => !sites.some(({ name, upstream }) => upstream && name === hostname))
@@ -79,7 +79,7 @@ const findChecked = ({ checks, sites }: Surroundings): string | undefined => {
   return url && toWebAddress(url.origin)
 }
 
-const findPort = (application: Application, around: Surroundings): string | undefined => {
+const findPort = (application: Application, around: AddressContext): string | undefined => {
   const { address, checks, sites } = around
   const otherPorts = [
     DNS_PORT,
@@ -96,7 +96,7 @@ const findPort = (application: Application, around: Surroundings): string | unde
 }
 
 /** Prefers the owner's entry, then a site of his proxy, then the address of a check, and then an open port. */
-export const findAddress = (application: Application, around: Surroundings): string | undefined =>
+export const findAddress = (application: Application, around: AddressContext): string | undefined =>
   application.address ??
   findSite(application, around) ??
   findChecked(around) ??

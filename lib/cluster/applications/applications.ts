@@ -13,7 +13,12 @@ import { machineKey } from '../machine.ts'
 import type { Site, Sites } from '../sites/types.ts'
 import { findMachine, listMachines, type MachineState } from '../state/machines.ts'
 import { assembleApplications, isOfApplication } from './assemble.ts'
-import { applyChoice, type Choice, type Choices, type Pause } from './choices.ts'
+import {
+  type ApplicationChoice,
+  type ApplicationChoices,
+  applyChoice,
+  type CheckPause,
+} from './choices.ts'
 import { findByService } from './find.ts'
 import { updateMembers } from './members.ts'
 import { judgeApplication, judgeCheck, judgeService, showsOnlyProxy } from './state.ts'
@@ -29,7 +34,7 @@ export type Applications = {
   /** Forgets the units and containers of an application. Its checks stay. */
   forget(site: SiteId, application: Application): void
   /** Stores what the owner wants, and returns the application that results. Throws `invalid` and `conflict`. */
-  choose(application: JudgedApplication, choice: Choice): JudgedApplication
+  choose(application: JudgedApplication, choice: ApplicationChoice): JudgedApplication
   /** Pauses the checks of an application that was stopped on purpose, until a look finds it running. */
   pauseChecks(application: JudgedApplication, now: number): void
   /** These two list and resume the checks that a stop of this application has paused. */
@@ -129,7 +134,7 @@ export const createApplications = (options: ApplicationsOptions): Applications =
     }
   }
 
-  const saveChoices = (object: string, changed: Choices): void =>
+  const saveChoices = (object: string, changed: ApplicationChoices): void =>
     store.save(object, { choices: { ...store.read(object).choices, ...changed } })
 
   const choose: Applications['choose'] = (application, choice) => {
@@ -151,16 +156,20 @@ export const createApplications = (options: ApplicationsOptions): Applications =
     for (const { check } of added) checks.setPaused(check, true)
   }
 
-  const listPauses = (site: SiteId, machine: string | undefined): readonly Pause[] =>
+  const listPauses = (site: SiteId, machine: string | undefined): readonly CheckPause[] =>
     store.read(toObject(site, machine)).choices?.paused ?? []
 
-  const listPausesOf = ({ site, machine, services }: JudgedApplication): Pause[] =>
+  const listPausesOf = ({ site, machine, services }: JudgedApplication): CheckPause[] =>
     listPauses(site, machine).filter((one) =>
       services.some(({ name }) => name === one.service.name),
     )
 
   /** A check that was renamed meanwhile is found among the checks of its application. */
-  const listPaused = (site: SiteId, machine: string | undefined, pauses: Pause[]): string[] => {
+  const listPaused = (
+    site: SiteId,
+    machine: string | undefined,
+    pauses: CheckPause[],
+  ): string[] => {
     const states = listChecks(site, machine)
     const names = pauses.flatMap(({ check, service }) =>
       states.some((one) => one.check.name === check)
@@ -172,7 +181,7 @@ export const createApplications = (options: ApplicationsOptions): Applications =
       .map(({ check }) => check.name)
   }
 
-  const endPauses = (site: SiteId, machine: string | undefined, ended: Pause[]): void => {
+  const endPauses = (site: SiteId, machine: string | undefined, ended: CheckPause[]): void => {
     if (ended.length === 0) return
     for (const name of listPaused(site, machine, ended))
       checks.setPaused(name, false, { awaitsStart: true })

@@ -3,8 +3,8 @@ import { isKeyOf, parseKey } from '../../base/keys.ts'
 import { refIn, type SiteId } from '../../base/sites.ts'
 import { isWebServer, splitCheckName, squeeze } from '../checks/names.ts'
 import type { CheckState } from '../checks/types.ts'
-import { type Choices, markCheck, markMember } from './choices.ts'
-import { type Group, groupMembers, isUsingGroup } from './group.ts'
+import { type ApplicationChoices, markCheck, markMember } from './choices.ts'
+import { groupMembers, isUsingGroup, type ServiceGroup } from './group.ts'
 import { assignIds, type KnownId } from './ids.ts'
 import { identifyMember } from './members.ts'
 import { nameGroups } from './name.ts'
@@ -15,7 +15,7 @@ import type { Application } from './types.ts'
 /** `key` has no site, and is undefined for the checks of outside addresses. */
 export type NamedMachine = { site: SiteId; key: string | undefined; name: string }
 
-type Draft = { name: string; group: Group; checks: CheckState[] }
+type Draft = { name: string; group: ServiceGroup; checks: CheckState[] }
 
 /** A ping asks a machine, a push check hears from a job, and an environment has its own page. */
 export const isOfApplication = ({ check, isOfEarlierGuest }: CheckState): boolean =>
@@ -61,7 +61,7 @@ const listMarks = ({ group, checks }: Draft): string[] => [
   ...checks.flatMap(({ check }) => [`check ${check.name}`, `${check.host} ${check.port}`]),
 ]
 
-const splitGroups = (groups: readonly Group[], apart: readonly string[]): Group[] =>
+const splitGroups = (groups: readonly ServiceGroup[], apart: readonly string[]): ServiceGroup[] =>
   groups.flatMap((group) => {
     const split = group.filter(({ member }) => apart.includes(markMember(member)))
     const rest = group.filter((one) => !split.includes(one))
@@ -72,7 +72,7 @@ const holds = ({ group, checks }: Draft, mark: string): boolean =>
   group.some(({ member }) => markMember(member) === mark) ||
   checks.some(({ check }) => markCheck(check.name) === mark)
 
-const joinDrafts = (drafts: Draft[], joins: Choices['joins'] = []): void => {
+const joinDrafts = (drafts: Draft[], joins: ApplicationChoices['joins'] = []): void => {
   for (const { part, into } of joins) {
     const [added, main] = [part, into].map((mark) => drafts.find((one) => holds(one, mark)))
     if (!added || !main || added === main) continue

@@ -1,48 +1,54 @@
 /** What an owner has decided about the applications of one machine, in place of what Jarvis has found. Pure. */
 import { AppError } from '../../base/errors.ts'
-import type { Owner } from '../inside/types.ts'
+import type { ServiceOwner } from '../inside/types.ts'
 import { identifyMember } from './members.ts'
-import type { JudgedApplication, Member, Part } from './types.ts'
+import type { ApplicationMember, ApplicationPart, JudgedApplication } from './types.ts'
 
-export type Settings = {
+export type ApplicationSettings = {
   name?: string | undefined
   address?: string | undefined
   isHidden?: boolean | undefined
 }
 
 /** A stop at this time (ms) has paused the check, until the service runs again. */
-export type Pause = { check: string; service: Owner; at: number }
+export type CheckPause = { check: string; service: ServiceOwner; at: number }
 
 /** A mark names a part, also after its container was created anew. */
-export type Choices = {
+export type ApplicationChoices = {
   /** By the id of an application. */
-  settings?: Record<string, Settings>
+  settings?: Record<string, ApplicationSettings>
   /** Each of these parts is an application of its own, unless a join takes it in. */
   apart?: readonly string[]
   joins?: readonly { part: string; into: string }[]
-  paused?: readonly Pause[]
+  paused?: readonly CheckPause[]
 }
 
 /** `other` is the id of an application, and `part` is `KIND:NAME`. */
-export type Choice =
-  | { is: 'settings'; settings: Settings }
+export type ApplicationChoice =
+  | { is: 'settings'; settings: ApplicationSettings }
   | { is: 'join'; other: string }
   | { is: 'split'; part: string }
 
-export const markMember = (member: Member): string =>
+export const markMember = (member: ApplicationMember): string =>
   member.traits?.project ? identifyMember(member) : member.name
 
 export const markCheck = (name: string): string => `check ${name}`
 
-const markPart = ({ kind, name }: Part, members: readonly Member[]): string =>
+const markPart = (
+  { kind, name }: ApplicationPart,
+  members: readonly ApplicationMember[],
+): string =>
   kind === 'check' ? markCheck(name) : markMember(members.find((one) => one.name === name)!)
 
 export const applyChoice = (
-  choice: Choice,
+  choice: ApplicationChoice,
   application: JudgedApplication,
   neighbours: readonly JudgedApplication[],
-  { members, choices = {} }: { members: readonly Member[]; choices?: Choices | undefined },
-): Choices => {
+  {
+    members,
+    choices = {},
+  }: { members: readonly ApplicationMember[]; choices?: ApplicationChoices | undefined },
+): ApplicationChoices => {
   const { settings = {}, apart = [], joins = [] } = choices
   const others = neighbours.filter(({ id }) => id !== application.id)
   if (choice.is === 'settings') {

@@ -1,12 +1,12 @@
 /** Finds the application to which a part belongs, among those of one machine. Pure. */
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import { withParts } from '../checks/names.ts'
-import type { Owner } from '../inside/types.ts'
+import type { ServiceOwner } from '../inside/types.ts'
 import type { Application } from './types.ts'
 
 export const findByService = (
   applications: readonly Application[] | undefined,
-  service: Owner | undefined,
+  service: ServiceOwner | undefined,
 ): Application | undefined =>
   applications?.find(({ services }) =>
     services.some(({ kind, name }) => kind === service?.kind && name === service.name),
@@ -35,7 +35,7 @@ export const listByName = <One extends Application>(
 /** Returns `Mosquitto` for the only unit of that application, and `Immich (immich_redis)` for one of several parts. */
 export const nameService = (
   applications: readonly Application[] | undefined,
-  service: Owner,
+  service: ServiceOwner,
 ): string | undefined => {
   const application = findByService(applications, service)
   if (!application) return undefined

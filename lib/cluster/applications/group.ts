@@ -7,11 +7,11 @@
 
 import { findSpelling, squeeze } from '../checks/names.ts'
 import { describeMember, type Profile, splitWords } from './profile.ts'
-import type { Member } from './types.ts'
+import type { ApplicationMember } from './types.ts'
 import { TUNNELS } from './vocabulary.ts'
 
 /** The main service comes first. */
-export type Group = Profile[]
+export type ServiceGroup = Profile[]
 
 const isSame = (a = '', b = ''): boolean => a !== '' && squeeze(a) === squeeze(b)
 
@@ -23,10 +23,11 @@ const isUsing = (user: Profile, used: Profile): boolean =>
   user.member.uses.includes(used.member.name) ||
   (user.scope === used.scope && user.member.uses.includes(used.label))
 
-export const isUsingGroup = (user: Group, used: Group): boolean =>
+export const isUsingGroup = (user: ServiceGroup, used: ServiceGroup): boolean =>
   user !== used && user.some((one) => used.some((other) => isUsing(one, other)))
 
-const areLinked = (a: Group, b: Group): boolean => isUsingGroup(a, b) || isUsingGroup(b, a)
+const areLinked = (a: ServiceGroup, b: ServiceGroup): boolean =>
+  isUsingGroup(a, b) || isUsingGroup(b, a)
 
 /** Many unrelated units run in a home or in a folder such as /opt. */
 const OWN_FOLDER = /^\/(?:opt|srv|var\/www|var\/lib|home\/[^/]+)\/[^/]+/
@@ -68,7 +69,7 @@ const listOwnWords = ({ label, containerStem }: Profile): string[] =>
 const SMALL_PROJECT = 3
 
 /** A suite such as Supabase or Mailcow has many images, and most of its services bear the name of their maker. */
-const listSuites = (profiles: readonly Profile[]): Group[] =>
+const listSuites = (profiles: readonly Profile[]): ServiceGroup[] =>
   profiles.flatMap(({ scope, maker, member }) => {
     if (!maker || !member.traits?.project) return []
     const project = profiles.filter((one) => one.scope === scope)
@@ -77,9 +78,9 @@ const listSuites = (profiles: readonly Profile[]): Group[] =>
     return images.size > SMALL_PROJECT && named.length > project.length / 2 ? [named] : []
   })
 
-const joinProducts = (profiles: readonly Profile[]): Group[] => {
+const joinProducts = (profiles: readonly Profile[]): ServiceGroup[] => {
   const suites = listSuites(profiles)
-  let groups: Group[] = []
+  let groups: ServiceGroup[] = []
   for (const profile of profiles) {
     const suite = suites.find((one) => one.includes(profile))
     const kin = groups.filter((group) =>
@@ -100,23 +101,26 @@ const byImportance = (a: Profile, b: Profile): number =>
   b.member.uses.length - a.member.uses.length ||
   a.label.length - b.label.length
 
-const findOnly = (groups: readonly Group[]): Group | undefined =>
+const findOnly = (groups: readonly ServiceGroup[]): ServiceGroup | undefined =>
   groups.length === 1 ? groups[0] : undefined
 
-const isNamedAfter = ([helper]: Group, group: Group): boolean =>
+const isNamedAfter = ([helper]: ServiceGroup, group: ServiceGroup): boolean =>
   group
     .flatMap(({ stem, containerStem, product }) => [stem, containerStem, product])
     .some((name) => isShortFor(helper!.stem, name) || isShortFor(helper!.containerStem, name))
 
-const areOnOneNetwork = ([helper]: Group, group: Group): boolean =>
+const areOnOneNetwork = ([helper]: ServiceGroup, group: ServiceGroup): boolean =>
   group.some(({ member }) =>
     member.traits?.networks?.some((name) => helper!.member.traits?.networks?.includes(name)),
   )
 
-const listBeside = ([one]: Group, groups: readonly Group[]): Group[] =>
+const listBeside = ([one]: ServiceGroup, groups: readonly ServiceGroup[]): ServiceGroup[] =>
   groups.filter(([other]) => other !== one && other!.scope === one!.scope)
 
-const findUserOfBackEnd = (backEnd: Group, applications: readonly Group[]): Group | undefined => {
+const findUserOfBackEnd = (
+  backEnd: ServiceGroup,
+  applications: readonly ServiceGroup[],
+): ServiceGroup | undefined => {
   const { member } = backEnd[0]!
   if (member.hasRemoteClients) return undefined
   const beside = listBeside(backEnd, applications)
@@ -135,7 +139,10 @@ const findUserOfBackEnd = (backEnd: Group, applications: readonly Group[]): Grou
   return findOnly(beside.filter((one) => areOnOneNetwork(backEnd, one)))
 }
 
-const findServedBy = (server: Group, applications: readonly Group[]): Group | undefined => {
+const findServedBy = (
+  server: ServiceGroup,
+  applications: readonly ServiceGroup[],
+): ServiceGroup | undefined => {
   const { member } = server[0]!
   const beside = listBeside(server, applications)
   const named = beside.filter((one) => isNamedAfter(server, one))
@@ -153,7 +160,10 @@ const findServedBy = (server: Group, applications: readonly Group[]): Group | un
 }
 
 /** A sidecar is a program that nobody opens, such as a worker or a backup job with an image of its own. */
-const findOwnerOfSidecar = (sidecar: Group, applications: readonly Group[]): Group | undefined => {
+const findOwnerOfSidecar = (
+  sidecar: ServiceGroup,
+  applications: readonly ServiceGroup[],
+): ServiceGroup | undefined => {
   const { member, program, product, stem } = sidecar[0]!
   if (TUNNELS.has(program))
     return findOnly(applications.filter((one) => isUsingGroup(one, sidecar)))
@@ -176,7 +186,7 @@ const mayOwn = (main: Profile, part: Profile): boolean =>
     ? part.role === 'back end' && isUsing(main, part)
     : main.role === 'program' && !main.isTool
 
-export const groupMembers = (members: readonly Member[]): Group[] => {
+export const groupMembers = (members: readonly ApplicationMember[]): ServiceGroup[] => {
   const sorted = members.toSorted((a, b) => (a.name < b.name ? -1 : 1))
   const addOns = sorted.filter(({ supervised }) => supervised).map((one) => [describeMember(one)])
   const groups = new Set(

@@ -1,6 +1,6 @@
 /** An application as the API and the tools describe it. */
 import { keyIn } from '../../base/sites.ts'
-import type { JudgedApplication, Part, PartState, State } from './types.ts'
+import type { ApplicationPart, ApplicationState, JudgedApplication, PartState } from './types.ts'
 
 export const WAYS_BACK = [
   'file-copies',
@@ -14,7 +14,7 @@ export const WAYS_BACK = [
 ] as const
 
 /** `at` is the time of a snapshot or backup. */
-export type WayBack = {
+export type WayBackJson = {
   kind: (typeof WAYS_BACK)[number]
   version: string | null
   at: string | null
@@ -24,17 +24,17 @@ export type ApplicationJson = {
   id: string
   name: string
   machine: string | null
-  state: State
+  state: ApplicationState
   version: string | null
   update: string | null
-  waysBack: WayBack[]
+  waysBack: WayBackJson[]
   needs: string[]
-  parts: { kind: Part['kind'] | 'file'; name: string; state: PartState | null }[]
+  parts: { kind: ApplicationPart['kind'] | 'file'; name: string; state: PartState | null }[]
 }
 
 export const toApplicationJson = (
   one: JudgedApplication,
-  waysBack: WayBack[],
+  waysBack: WayBackJson[],
 ): ApplicationJson => ({
   id: one.id,
   name: one.name,

@@ -5,13 +5,13 @@ import { isBelow } from '../../base/sanitize.ts'
 import type { ServiceState, Survey } from '../changes/services/types.ts'
 import { squeeze } from '../checks/names.ts'
 import { findSupervised, isPlumbing } from '../inside/home-assistant.ts'
-import type { Connection, Inside, Owner } from '../inside/types.ts'
+import type { Connection, Inside, ServiceOwner } from '../inside/types.ts'
 import { judgeService } from './state.ts'
-import type { Member } from './types.ts'
+import type { ApplicationMember } from './types.ts'
 import { OF_THE_SYSTEM } from './vocabulary.ts'
 
 /** `services` and `files` are those of the last survey, and `connections` those of the last week. */
-export type Sighting = {
+export type MemberSighting = {
   inside: Inside
   services: readonly ServiceState[]
   files: Survey['files']
@@ -43,7 +43,7 @@ const findVersion = ({
   )
 }
 
-const listLocalServers = (name: string, { inside, connections }: Sighting): string[] =>
+const listLocalServers = (name: string, { inside, connections }: MemberSighting): string[] =>
   connections
     .filter(({ client, address }) => client?.name === name && address.startsWith('127.'))
     .flatMap(({ port }) => inside.servers?.find(({ ports }) => ports.includes(port))?.name ?? [])
@@ -52,7 +52,11 @@ const listLocalServers = (name: string, { inside, connections }: Sighting): stri
 const isFromOtherMachine = ({ direction, address }: Connection): boolean =>
   direction === 'from' && !address.startsWith('172.')
 
-const describe = (service: Owner, known: Member | undefined, sighting: Sighting): Member => {
+const describe = (
+  service: ServiceOwner,
+  known: ApplicationMember | undefined,
+  sighting: MemberSighting,
+): ApplicationMember => {
   const { kind, name } = service
   const { inside, connections } = sighting
   const surveyed = sighting.services.find((one) => one.name === name)
@@ -89,27 +93,30 @@ const describe = (service: Owner, known: Member | undefined, sighting: Sighting)
 }
 
 /** Compose's project and service outlast the name of a container. Without Compose, the image does. */
-export const identifyMember = ({ name, traits }: Member): string =>
+export const identifyMember = ({ name, traits }: ApplicationMember): string =>
   traits?.project
     ? `${traits.project}/${traits.service}`
     : (traits?.image?.replace(/:[^/]*$/, '') ?? name)
 
 /** A look may catch a migration or a backup while it runs, and nobody misses that afterwards. */
-const isJob = ({ name, traits, isServing }: Member, { containers }: Inside): boolean => {
+const isJob = ({ name, traits, isServing }: ApplicationMember, { containers }: Inside): boolean => {
   const { exitCode, end } = containers?.find((one) => one.name === name) ?? {}
   const hasFinished =
     exitCode === 0 && end?.isByHand === false && !end.isWithDocker && !end.hasPolicy
   return !isServing && (traits?.isOneOff === true || hasFinished)
 }
 
-const isForgotten = (member: Member, inside: Inside): boolean => {
+const isForgotten = (member: ApplicationMember, inside: Inside): boolean => {
   if (member.missingSince !== undefined) return inside.at - member.missingSince > KEPT_MS
   // The list of servers drops a unit after a week, and no survey would then see that it is uninstalled.
   const isListed = inside.servers?.some(({ name }) => name === member.name)
   return member.kind === 'unit' && !isListed && judgeService(member, inside) === 'stopped'
 }
 
-export const updateMembers = (known: readonly Member[], sighting: Sighting): Member[] => {
+export const updateMembers = (
+  known: readonly ApplicationMember[],
+  sighting: MemberSighting,
+): ApplicationMember[] => {
   const { inside } = sighting
   const followed = known.map((one) => describe(one, one, sighting))
   // Only its survey tells whether a new container replaces one that has just gone.
@@ -121,7 +128,7 @@ export const updateMembers = (known: readonly Member[], sighting: Sighting): Mem
     .map((service) => describe(service, undefined, sighting))
     .filter(({ missingSince }) => missingSince === undefined)
     .filter((one) => one.traits || (!awaitsSurvey && judgeService(one, inside) === 'up'))
-  const isReplaced = (member: Member): boolean =>
+  const isReplaced = (member: ApplicationMember): boolean =>
     member.missingSince !== undefined &&
     added.some((one) => !isJob(one, inside) && identifyMember(one) === identifyMember(member))
   return [...added, ...followed]

@@ -1,7 +1,7 @@
 /** Names the applications of one machine as their owner would. Pure. */
 
 import { findSpelling, knownAs, squeeze } from '../checks/names.ts'
-import type { Group } from './group.ts'
+import type { ServiceGroup } from './group.ts'
 import { type Profile, splitWords } from './profile.ts'
 import { TUNNELS } from './vocabulary.ts'
 
@@ -16,7 +16,7 @@ const findOwnWord = (folder: string): string | undefined =>
     .split('/')
     .find((word) => !NO_SITE.test(word))
 
-const findSite = (group: Group): string | undefined => {
+const findSite = (group: ServiceGroup): string | undefined => {
   const folders = group.flatMap(({ member }) => member.traits?.sites ?? [])
   const names = new Set(folders.flatMap((one) => findOwnWord(one) ?? []))
   return names.size === 1 ? [...names][0] : undefined
@@ -33,18 +33,18 @@ const findInDescription = ({ member, product }: Profile): string | undefined => 
 const isWithin = (word: string | undefined, text: string | undefined): boolean =>
   Boolean(word && text && squeeze(text).includes(squeeze(word)))
 
-const listPrograms = (group: Group): Profile[] =>
+const listPrograms = (group: ServiceGroup): Profile[] =>
   group
     .filter(({ role }) => role === group[0]!.role)
     .filter(({ program }, index) => index === 0 || !TUNNELS.has(program))
 
-const findKnown = (group: Group): string | undefined =>
+const findKnown = (group: ServiceGroup): string | undefined =>
   listPrograms(group)
     .map(({ product }) => findSpelling(product))
     .find(Boolean)
 
 /** `machine` is the name of its guest, if that runs nothing else. */
-const nameUnits = (group: Group, machine: string | undefined): string => {
+const nameUnits = (group: ServiceGroup, machine: string | undefined): string => {
   const main = group[0]!
   const unit = main.label.replace(/@.*/, '')
   if (main.role === 'web server' || /^php/.test(unit)) return findSite(group) ?? machine ?? unit
@@ -76,7 +76,7 @@ const nameImages = (programs: readonly Profile[]): string => {
 
 const REMOTE_PART = /\b(?:agent|runner|client)$/
 
-const nameContainers = (group: Group): string => {
+const nameContainers = (group: ServiceGroup): string => {
   const main = group[0]!
   const { program, product, stem, containerStem, label, role } = main
   if (main.member.supervised) return main.member.supervised.title
@@ -103,7 +103,11 @@ const nameContainers = (group: Group): string => {
 }
 
 /** Two of one name are told apart by what their owner calls them: their service, or else their project. */
-const tellApart = (name: string, [main]: Group, namesakes: readonly Group[]): string => {
+const tellApart = (
+  name: string,
+  [main]: ServiceGroup,
+  namesakes: readonly ServiceGroup[],
+): string => {
   const { label, member } = main!
   const isOwnLabel = namesakes.filter(([other]) => other!.label === label).length === 1
   const own = isOwnLabel ? label : (member.traits?.project ?? member.name)
@@ -112,7 +116,10 @@ const tellApart = (name: string, [main]: Group, namesakes: readonly Group[]): st
 }
 
 /** `machine` is the name of the guest, which stands in where the services tell none. */
-export const nameGroups = (groups: readonly Group[], machine: string | undefined): string[] => {
+export const nameGroups = (
+  groups: readonly ServiceGroup[],
+  machine: string | undefined,
+): string[] => {
   const names = groups.map((group) =>
     spell(
       group[0]!.member.kind === 'unit'

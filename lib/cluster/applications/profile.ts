@@ -1,10 +1,10 @@
 /** Reads from the names of a service which program it is, and which role that has. Pure. */
 import { findSpelling } from '../checks/names.ts'
-import type { Member } from './types.ts'
+import type { ApplicationMember } from './types.ts'
 import { BACK_ENDS, DISTRIBUTORS, PART_WORDS, RUNTIMES, TOOLS, WEB_SERVERS } from './vocabulary.ts'
 
 export type Profile = {
-  member: Member
+  member: ApplicationMember
   /** Its Compose project, or else its kind. */
   scope: string
   role: 'program' | 'web server' | 'back end'
@@ -37,7 +37,9 @@ const dropWords = (name: string, lists: readonly ReadonlySet<string>[]): string 
 const findStem = (name: string): string =>
   dropWords(name, [PART_WORDS, BACK_ENDS, WEB_SERVERS, RUNTIMES])
 
-const readImage = ({ traits }: Member): { program: string; account?: string | undefined } => {
+const readImage = ({
+  traits,
+}: ApplicationMember): { program: string; account?: string | undefined } => {
   const { image = '', project, service } = traits ?? {}
   const path = image.replace(/@.*/, '').replace(/:[^/]*$/, '')
   // Compose names the image that it builds after the project and the service.
@@ -66,7 +68,7 @@ const findProduct = (program: string, account = ''): string => {
   return dropWords(program, [PART_WORDS]) || (program && account)
 }
 
-export const describeMember = (member: Member): Profile => {
+export const describeMember = (member: ApplicationMember): Profile => {
   const { kind, name, traits } = member
   const label = traits?.service ?? name.replace(/\.service$/, '')
   const { program, account } = traits?.image

@@ -5,13 +5,13 @@ import { isMissed } from '../inside/faults.ts'
 import { hasSupervisor } from '../inside/home-assistant.ts'
 import type { Inside } from '../inside/types.ts'
 import { findByCheck, findByService } from './find.ts'
-import type { Application, DeletedContainer, Member } from './types.ts'
+import type { Application, ApplicationMember, DeletedContainer } from './types.ts'
 
 const DOCKER_PACKAGE = /^(?:docker(?:-ce|\.io|-engine)?|moby-engine|containerd(?:\.io)?)(?::|$)/
 /** A change of Docker may take effect only with its next restart. */
 const DOCKER_CHANGE_MS = hours(1)
 
-export const listDeletedContainers = (members: readonly Member[]): DeletedContainer[] =>
+export const listDeletedContainers = (members: readonly ApplicationMember[]): DeletedContainer[] =>
   members.flatMap(({ kind, name, missingSince: since }) =>
     kind === 'container' && since !== undefined ? { name, since } : [],
   )
@@ -19,11 +19,14 @@ export const listDeletedContainers = (members: readonly Member[]): DeletedContai
 const findDeletedAt = (deleted: readonly DeletedContainer[]): number | undefined =>
   deleted.length > 0 ? Math.max(...deleted.map(({ since }) => since)) : undefined
 
-const isGone = (members: readonly Member[]): boolean =>
+const isGone = (members: readonly ApplicationMember[]): boolean =>
   members.length > 0 && members.every(({ missingSince }) => missingSince)
 
 /** People remove one project at a time, while Docker loses all at once. `all` has the members of each application. */
-export const isRemoved = (members: readonly Member[], all: readonly Member[][]): boolean => {
+export const isRemoved = (
+  members: readonly ApplicationMember[],
+  all: readonly ApplicationMember[][],
+): boolean => {
   if (!isGone(members)) return false
   const at = findDeletedAt(listDeletedContainers(members))
   if (at === undefined) return true

@@ -4,9 +4,16 @@ import type { SiteId } from '../../base/sites.ts'
 import { NOT_FOUND, passesWithoutApplication } from '../checks/not-found.ts'
 import type { CheckState } from '../checks/types.ts'
 import { downUnitsOf, faultOf } from '../inside/faults.ts'
-import type { Inside, Owner } from '../inside/types.ts'
+import type { Inside, ServiceOwner } from '../inside/types.ts'
 import type { MachineState } from '../state/machines.ts'
-import type { Application, JudgedApplication, Member, Part, PartState, State } from './types.ts'
+import type {
+  Application,
+  ApplicationMember,
+  ApplicationPart,
+  ApplicationState,
+  JudgedApplication,
+  PartState,
+} from './types.ts'
 
 const judgeUnit = (name: string, inside: Inside): PartState => {
   if (downUnitsOf(inside).some((one) => one.name === name)) return 'down'
@@ -26,7 +33,10 @@ const judgeContainer = (name: string, { containers, incomplete }: Inside): PartS
 }
 
 /** A look cannot tell an uninstalled unit from a stopped one. A service that is starting is `unknown`. */
-export const judgeService = ({ kind, name }: Owner, inside: Inside | undefined): PartState => {
+export const judgeService = (
+  { kind, name }: ServiceOwner,
+  inside: Inside | undefined,
+): PartState => {
   if (!inside || inside.isFromAgent) return 'unknown'
   if (inside.frozen?.some((one) => one.name === name)) return 'down'
   return kind === 'unit' ? judgeUnit(name, inside) : judgeContainer(name, inside)
@@ -41,7 +51,10 @@ export const showsOnlyProxy = (state: CheckState): boolean =>
   state.status === 'up' && state.last?.status === NOT_FOUND && passesWithoutApplication(state)
 
 /** The checks speak for the services that Jarvis cannot see. */
-const judgeWhole = (services: readonly PartState[], checks: readonly PartState[]): State => {
+const judgeWhole = (
+  services: readonly PartState[],
+  checks: readonly PartState[],
+): ApplicationState => {
   const off = services.filter((state) => state === 'stopped' || state === 'missing')
   if (checks.includes('down')) return 'down'
   if (off.length > 0 && off.length === services.length) return 'stopped'
@@ -59,7 +72,7 @@ type MachineFacts = {
   guest: MachineState | undefined
   inside: Inside | undefined
   checks: readonly CheckState[]
-  members: readonly Member[]
+  members: readonly ApplicationMember[]
 }
 
 export const judgeApplication = (
@@ -68,14 +81,14 @@ export const judgeApplication = (
 ): JudgedApplication => {
   const { site, guest, inside, members } = facts
   const isOff = guest?.condition === 'stopped' || guest?.condition === 'paused'
-  const services = application.services.map((service): Part => {
+  const services = application.services.map((service): ApplicationPart => {
     const isMissing = members.some((one) => one.name === service.name && one.missingSince)
     if (isMissing) return { ...service, state: 'missing' }
     return { ...service, state: isOff ? 'stopped' : judgeService(service, inside) }
   })
   const own = facts.checks.filter(({ check }) => application.checks.includes(check.name))
   const checks = own.map(
-    (one): Part => ({ kind: 'check', name: one.check.name, state: judgeCheck(one) }),
+    (one): ApplicationPart => ({ kind: 'check', name: one.check.name, state: judgeCheck(one) }),
   )
   const witnesses = own.filter((one) => !showsOnlyProxy(one)).map(judgeCheck)
   const state = application.isRemoved

@@ -1,14 +1,14 @@
 /** The table of what Jarvis remembers about the applications of each machine. */
 import type { Db } from '../../base/db/db.ts'
 import type { WriteBuffer } from '../../base/db/write-buffer.ts'
-import type { Choices } from './choices.ts'
+import type { ApplicationChoices } from './choices.ts'
 import type { KnownId } from './ids.ts'
-import type { Member } from './types.ts'
+import type { ApplicationMember } from './types.ts'
 
 export type MachineRecord = {
-  members: readonly Member[]
+  members: readonly ApplicationMember[]
   ids: readonly KnownId[]
-  choices?: Choices | undefined
+  choices?: ApplicationChoices | undefined
 }
 
 export type ApplicationStore = {

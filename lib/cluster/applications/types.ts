@@ -1,7 +1,7 @@
 /** An application is what people use, with the parts that only it needs. */
 import type { SiteId } from '../../base/sites.ts'
 import type { Traits } from '../changes/services/traits.ts'
-import type { Owner, Supervised } from '../inside/types.ts'
+import type { ServiceOwner, Supervised } from '../inside/types.ts'
 
 /** `since` is when a look first missed it (ms). */
 export type DeletedContainer = { name: string; since: number }
@@ -16,7 +16,7 @@ export type Application = {
    * Its units and containers, also while they are down. The main one comes first, and databases
    * come last. The list is empty where Jarvis has never looked into the machine.
    */
-  services: readonly Owner[]
+  services: readonly ServiceOwner[]
   /** The names of its checks. Ping and push checks belong to no application. */
   checks: readonly string[]
   /** The files and folders in which the survey follows its changes. */
@@ -43,24 +43,28 @@ export type Application = {
 /** A paused check is `stopped`. */
 export const PART_STATES = ['up', 'down', 'stopped', 'missing', 'unknown'] as const
 export type PartState = (typeof PART_STATES)[number]
-export type Part = { kind: Owner['kind'] | 'check'; name: string; state: PartState }
+export type ApplicationPart = {
+  kind: ServiceOwner['kind'] | 'check'
+  name: string
+  state: PartState
+}
 
 /** `degraded`: its main service runs and no check fails, but another part does not run. */
 export const STATES = ['up', 'degraded', 'down', 'stopped', 'removed', 'unknown'] as const
-export type State = (typeof STATES)[number]
+export type ApplicationState = (typeof STATES)[number]
 
 export type JudgedApplication = Application & {
   site: SiteId
   machineName: string | undefined
-  state: State
-  parts: readonly Part[]
+  state: ApplicationState
+  parts: readonly ApplicationPart[]
 }
 
 /** Takes a key without the site, such as `guest/303`. */
 export type ApplicationsOf = (machine: string) => readonly Application[]
 
 /** What Jarvis remembers of a unit or container. Times in ms since 1970. */
-export type Member = Owner & {
+export type ApplicationMember = ServiceOwner & {
   /** Home Assistant's Supervisor manages this container as an application of its own. */
   supervised?: Supervised | undefined
   traits?: Traits | undefined

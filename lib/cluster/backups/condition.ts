@@ -1,14 +1,14 @@
 /** Whether a guest's backups are missing, late or recent. Incidents, pages and the chat share it. */
 
 import { days } from '../../base/clock.ts'
-import type { BackupState, Part } from '../state/types.ts'
+import type { BackupState, SourceStatus } from '../state/types.ts'
 
 /** Whether a missing backup is certain for each guest that is not `isIncomplete`. */
-export const areBackupsListed = ({ at, failure }: Part): boolean =>
+export const areBackupsListed = ({ at, failure }: SourceStatus): boolean =>
   at !== undefined && (!failure || failure.storages !== undefined)
 
 /** False also where a storage that may hold one could not be listed. */
-export const isNeverBackedUp = (part: Part, { last, isIncomplete }: BackupState): boolean =>
+export const isNeverBackedUp = (part: SourceStatus, { last, isIncomplete }: BackupState): boolean =>
   !last && !isIncomplete && areBackupsListed(part)
 
 /** A weekly job and a day of grace. */
@@ -17,7 +17,7 @@ export const USUAL_BACKUP_DAYS = 8
 export type BackupCondition = 'kept' | 'missed' | 'old' | 'never' | 'unknown'
 
 /** `backupDays`: the threshold of the guest. `part`: the reading of the backups of its site. */
-export type Standard = { now: number; backupDays: number; part: Part }
+export type Standard = { now: number; backupDays: number; part: SourceStatus }
 
 /** A threshold above the usual one means that the owner tolerates missed runs for that long. */
 export const hasMissedRun = ({ job, last }: BackupState, { now, backupDays }: Standard): boolean =>

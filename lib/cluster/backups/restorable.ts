@@ -8,7 +8,7 @@ import type { BackupState, RestorePoint } from '../state/types.ts'
 import { backupCondition, type Standard } from './condition.ts'
 
 /** Released as `answer` in the JSON of `/backups`. */
-export type Answer =
+export type RestorableAnswer =
   | 'none'
   | 'failed'
   | 'corrupt'
@@ -22,9 +22,9 @@ export type Answer =
   | 'exempt'
 
 /** `from`: when the backup that the answer relies on was made (ms). */
-export type Restorable = { answer: Answer; text: string; from?: number }
+export type Restorable = { answer: RestorableAnswer; text: string; from?: number }
 
-export type Evidence = Standard & {
+export type BackupEvidence = Standard & {
   timeZone: string
   /** The newest first. */
   tests: readonly RestoreTest[]
@@ -65,7 +65,7 @@ const describeUnread = ({ disabledStorages = [] }: BackupState): string => {
     : `the storages ${names} are disabled`
 }
 
-export const restorable = (state: BackupState, evidence: Evidence): Restorable => {
+export const restorable = (state: BackupState, evidence: BackupEvidence): Restorable => {
   const condition = backupCondition(state, evidence)
   if (evidence.isEnvironment && condition !== 'kept')
     return { answer: 'exempt', text: 'Only its set-up, from its file.' }
@@ -87,7 +87,7 @@ export const restorable = (state: BackupState, evidence: Evidence): Restorable =
   const isProven = (own || best.volid === newest.volid) && provesServices(test, best, evidence.now)
   const isReadable = !isOnDisabledStorage(state, best)
   const leftOut = listLeftOut(state, evidence.leftOut, best, tests)
-  const caveats: [Answer, string][] = []
+  const caveats: [RestorableAnswer, string][] = []
   if (newest.outcome === 'failed')
     caveats.push([own ? 'older' : 'failed', 'a newer backup failed its test'])
   else if (newest.isCorrupt) caveats.push(['corrupt', 'a newer backup is corrupt'])
@@ -184,7 +184,7 @@ const withoutGoodBackup = (state: BackupState, isNever: boolean, newest?: Judged
 }
 
 /** A time alone means today. */
-const when = (at: number, { now, timeZone }: Evidence): string => {
+const when = (at: number, { now, timeZone }: BackupEvidence): string => {
   const made = dateTime(at, timeZone)
   const isToday = made.slice(0, 10) === dateTime(now, timeZone).slice(0, 10)
   return isToday ? timeOfDay(at, timeZone) : made.slice(0, 16)

@@ -1,15 +1,15 @@
 /** Judges whether an interface will have a working network card behind it after the next boot. Pure. */
 import { nameOf } from '../../base/sanitize.ts'
 import {
+  type InterfaceMember,
   type Link,
   listPresentCards,
   listSettings,
   listStack,
-  type Member,
   PORTS,
   type Stanza,
 } from './interfaces.ts'
-import { listRows, type Remark } from './types.ts'
+import { type BootRemark, listRows } from './types.ts'
 
 /** `link` has the address of the node now, and `stanza` will have it. `stanzas` are those that the boot starts. */
 type Question = {
@@ -25,14 +25,17 @@ type Question = {
 export const isCard = ({ kind = '' }: Link): boolean =>
   !/^(?:bridge|bond|vlan|openvswitch)$/.test(kind)
 
-const findCard = ({ name }: Member, { output, links }: Question): Link | undefined => {
+const findCard = ({ name }: InterfaceMember, { output, links }: Question): Link | undefined => {
   const mac = listRows(output, 'rename').find((words) => words[2] === name)?.[3]
   return links
     .filter(isCard)
     .find((one) => one.name === name || one.altnames.includes(name) || (mac && one.mac === mac))
 }
 
-const findObstacle = (member: Member, question: Question): Omit<Remark, 'is'> | undefined => {
+const findObstacle = (
+  member: InterfaceMember,
+  question: Question,
+): Omit<BootRemark, 'is'> | undefined => {
   const { output, kernel, stanzas } = question
   const card = findCard(member, question)!
   const name = nameOf(member.name)
@@ -67,7 +70,7 @@ const findObstacle = (member: Member, question: Question): Omit<Remark, 'is'> | 
 }
 
 /** A port has only one master, and the last one that claims it gets it. A second card may still carry the node. */
-function* findRivals(stack: readonly Member[], question: Question): Generator<Remark> {
+function* findRivals(stack: readonly InterfaceMember[], question: Question): Generator<BootRemark> {
   const { stanzas, links, stanza } = question
   const own = stanzas.filter(({ name }) => stack.some((one) => one.name === name))
   const cards = stack.filter((one) => findCard(one, question)).map(({ name }) => name)
@@ -95,7 +98,10 @@ const isAmong = (tag: number, ranges: readonly string[]): boolean =>
     .map((range) => range.split('-').map(Number))
     .some(([from = 0, to = from]) => tag >= from && tag <= to)
 
-function* judgeVlan([top, below]: readonly Member[], { stanzas }: Question): Generator<Remark> {
+function* judgeVlan(
+  [top, below]: readonly InterfaceMember[],
+  { stanzas }: Question,
+): Generator<BootRemark> {
   const tag = Number(/(?:\.|^vlan)(\d+)$/.exec(top!.name)?.[1])
   const bridge = stanzas.find(({ name }) => name === below?.name)
   const [vids] = listSettings(bridge, 'bridge-vids')
@@ -117,14 +123,14 @@ function* judgeVlan([top, below]: readonly Member[], { stanzas }: Question): Gen
     }
 }
 
-export function* judgeCards(question: Question): Generator<Remark> {
+export function* judgeCards(question: Question): Generator<BootRemark> {
   const { output, link, links, stanza, stanzas } = question
   const present = listPresentCards(link, links)
   const stack = listStack(stanza, stanzas)
   const name = nameOf(stanza.name)
   const members = stack.filter((one) => findCard(one, question))
   if (members.length === 0) {
-    const isOpaque = ({ name }: Member): boolean =>
+    const isOpaque = ({ name }: InterfaceMember): boolean =>
       /^(?:regex|glob|all)$|[[$]/.test(name) ||
       listRows(output, 'rename').some(([, , next, mac]) => next === name && !mac) ||
       listSettings(

@@ -12,12 +12,15 @@ import {
   judgePackages,
   judgeUnits,
 } from './system.ts'
-import { BOOT_PARTS, type BootPart, type BootReading, listRows, type Remark } from './types.ts'
+import { BOOT_PARTS, type BootPart, type BootReading, type BootRemark, listRows } from './types.ts'
 
 /** Each program in the script has a shorter limit of its own. */
 export const BOOT_CHECKS_MS = 90_000
 
-const JUDGES: Record<BootPart, (output: string, kernel: string | undefined) => Iterable<Remark>> = {
+const JUDGES: Record<
+  BootPart,
+  (output: string, kernel: string | undefined) => Iterable<BootRemark>
+> = {
   packages: judgePackages,
   initrd: judgeInitrd,
   network: judgeNetwork,
@@ -37,7 +40,7 @@ const parseBoot = (
     parts.filter((part) => listRows(output, label).flat().includes(part))
   const [unread, late] = [listParts('unread'), listParts('late')]
   const remarks = parts.flatMap((part) => {
-    const found: Remark[] = unread.includes(part)
+    const found: BootRemark[] = unread.includes(part)
       ? [{ is: 'gap', clause: `its ${BOOT_PARTS[part]}` }]
       : [...JUDGES[part](output, chosenKernel ?? next)]
     return found.map((remark) => ({ ...remark, part }))
@@ -62,8 +65,8 @@ export const buildBootChecks = (
   })
 
 /** Returns the clause with its file and line. */
-export const describeRemark = ({ clause, at }: Remark): string =>
+export const describeRemark = ({ clause, at }: BootRemark): string =>
   at ? `${clause} (${at.line ? `line ${at.line} of ` : ''}${nameOf(at.path, 200)})` : clause
 
-export const adviseOn = ({ remedy, at }: Remark): string =>
+export const adviseOn = ({ remedy, at }: BootRemark): string =>
   remedy ?? `Correct ${nameOf(at?.path, 200)} before the node reboots.`

@@ -2,12 +2,17 @@
 import { number, row, text } from '../proxmox/decode.ts'
 import { listRows, type Position } from './types.ts'
 
-export type Setting = { key: string; values: string[]; at: Position }
+export type InterfaceSetting = { key: string; values: string[]; at: Position }
 
 /** All stanzas of one name. Their `iface` lines are among the settings. */
-export type Stanza = { name: string; isAuto: boolean; settings: Setting[] }
+export type Stanza = { name: string; isAuto: boolean; settings: InterfaceSetting[] }
 
-export type Address = { ip: string; prefix: number; isDynamic: boolean; isSecondary: boolean }
+export type InterfaceAddress = {
+  ip: string
+  prefix: number
+  isDynamic: boolean
+  isSecondary: boolean
+}
 
 /** `kind` is undefined for a physical card. A card that is down cannot tell whether it has a cable. */
 export type Link = {
@@ -18,7 +23,7 @@ export type Link = {
   master: string | undefined
   parent: string | undefined
   lacksCable: boolean
-  addresses: Address[]
+  addresses: InterfaceAddress[]
 }
 
 const toList = (value: unknown): unknown[] => (Array.isArray(value) ? value : [])
@@ -68,7 +73,7 @@ const dropAlias = (name = ''): string => name.split(':')[0]!
 /** ifupdown2 ignores an `auto` that follows its stanza (ifupdown/networkinterfaces.py). */
 export const parseStanzas = (output: string): Stanza[] => {
   const stanzas = new Map<string, Stanza>()
-  const autos: Setting[] = []
+  const autos: InterfaceSetting[] = []
   let open: Stanza | undefined
   for (const [path = '', line, key = '', ...values] of listRows(output, 'setting')) {
     const setting = { key, values, at: { path, line: Number(line) } }
@@ -91,7 +96,7 @@ export const parseStanzas = (output: string): Stanza[] => {
   return [...stanzas.values()]
 }
 
-export const listSettings = (stanza: Stanza | undefined, ...keys: string[]): Setting[] =>
+export const listSettings = (stanza: Stanza | undefined, ...keys: string[]): InterfaceSetting[] =>
   stanza?.settings.filter(({ key }) => keys.includes(key)) ?? []
 
 export const PORTS = [
@@ -104,9 +109,12 @@ export const PORTS = [
 ]
 
 /** `at` is the line that names the interface. */
-export type Member = { name: string; at: Position }
+export type InterfaceMember = { name: string; at: Position }
 
-const listLower = ({ name, at }: Member, stanzas: readonly Stanza[]): Member[] => {
+const listLower = (
+  { name, at }: InterfaceMember,
+  stanzas: readonly Stanza[],
+): InterfaceMember[] => {
   const stanza = stanzas.find((one) => one.name === name)
   const lower = listSettings(stanza, ...PORTS, 'vlan-raw-device', 'ovs-bridge').flatMap(
     ({ values, at }) => values.map((name) => ({ name, at })),
@@ -119,7 +127,10 @@ const listLower = ({ name, at }: Member, stanzas: readonly Stanza[]): Member[] =
 }
 
 /** Returns the interface and all that it is built on, from the top down. */
-export const listStack = ({ name, settings }: Stanza, stanzas: readonly Stanza[]): Member[] => {
+export const listStack = (
+  { name, settings }: Stanza,
+  stanzas: readonly Stanza[],
+): InterfaceMember[] => {
   const stack = [{ name, at: settings[0]!.at }]
   for (const member of stack)
     for (const lower of listLower(member, stanzas))

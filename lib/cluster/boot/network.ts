@@ -6,21 +6,21 @@ import { BlockList, isIP } from 'node:net'
 import { nameOf } from '../../base/sanitize.ts'
 import { isCard, judgeCards } from './cards.ts'
 import {
-  type Address,
+  type InterfaceAddress,
+  type InterfaceSetting,
   type Link,
   listSettings,
   listStack,
   PORTS,
   parseLinks,
   parseStanzas,
-  type Setting,
   type Stanza,
 } from './interfaces.ts'
-import { listRows, type Remark } from './types.ts'
+import { type BootRemark, listRows } from './types.ts'
 
 const MAIN_FILE = '/etc/network/interfaces'
 
-type Uplink = { link: Link; address: Address }
+type Uplink = { link: Link; address: InterfaceAddress }
 
 const isInSubnet = (ip: string, base: string, prefix?: number): boolean => {
   if (!isIP(ip) || isIP(ip) !== isIP(base)) return false
@@ -30,7 +30,7 @@ const isInSubnet = (ip: string, base: string, prefix?: number): boolean => {
   return subnet.check(ip, family)
 }
 
-const findAddress = (stanza: Stanza, ip: string): Setting | undefined =>
+const findAddress = (stanza: Stanza, ip: string): InterfaceSetting | undefined =>
   listSettings(stanza, 'address').find(({ values }) =>
     values.some((one) => isInSubnet(ip, one.split('/')[0]!)),
   )
@@ -56,7 +56,10 @@ const findUplink = (output: string, links: readonly Link[]): Uplink | undefined 
 }
 
 /** Returns undefined for a mask that is not valid. */
-const readPrefix = (stanza: Stanza, { values: [first = ''] }: Setting): number | undefined => {
+const readPrefix = (
+  stanza: Stanza,
+  { values: [first = ''] }: InterfaceSetting,
+): number | undefined => {
   const mask = first.split('/')[1] ?? listSettings(stanza, 'netmask')[0]?.values[0] ?? '32'
   if (/^\d+$/.test(mask)) return Number(mask) <= 32 ? Number(mask) : undefined
   const bits = mask
@@ -70,7 +73,7 @@ function* judgeRoutes(
   output: string,
   stanza: Stanza,
   { link, address }: Uplink,
-): Generator<Remark> {
+): Generator<BootRemark> {
   const setting = findAddress(stanza, address.ip)
   if (!setting || isIP(address.ip) !== 4) return
   const [{ at }, name, prefix] = [setting, nameOf(stanza.name), readPrefix(stanza, setting)]
@@ -109,7 +112,7 @@ function* judgeNeighbours(
   started: readonly Stanza[],
   { address }: Uplink,
   links: readonly Link[],
-): Generator<Remark> {
+): Generator<BootRemark> {
   const listPorts = (name: string): string[] =>
     listSettings(
       started.find((one) => one.name === name),
@@ -148,7 +151,11 @@ function* judgeNeighbours(
   }
 }
 
-function* judgeUplink(output: string, main: string, kernel: string | undefined): Generator<Remark> {
+function* judgeUplink(
+  output: string,
+  main: string,
+  kernel: string | undefined,
+): Generator<BootRemark> {
   const [links, stanzas] = [parseLinks(output), parseStanzas(output)]
   const uplink = findUplink(output, links)
   if (!uplink) return yield { is: 'gap', clause: 'which interface connects it to the network' }
@@ -171,7 +178,7 @@ function* judgeUplink(output: string, main: string, kernel: string | undefined):
       planned.some((next) => findAddress(one, next)) || (one === namesake && usesDhcp(one, ip)),
   )
   const stanza = same ?? moved
-  const elsewhere: Remark = {
+  const elsewhere: BootRemark = {
     is: 'gap',
     clause: `the address ${ip}, which ifupdown2 does not set itself`,
   }
@@ -218,7 +225,7 @@ function* judgeUplink(output: string, main: string, kernel: string | undefined):
     }
 }
 
-export const judgeNetwork = (output: string, kernel: string | undefined): Remark[] => {
+export const judgeNetwork = (output: string, kernel: string | undefined): BootRemark[] => {
   const files = listRows(output, 'file').flat()
   const main = files[0] ?? MAIN_FILE
   const isBooted = listRows(output, 'booted').length > 0

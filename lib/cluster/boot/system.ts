@@ -1,14 +1,14 @@
 /** Judges the parts of a boot other than the network. Pure. */
 import { list } from '../../base/format.ts'
 import { nameOf } from '../../base/sanitize.ts'
-import { listRows, type Position, type Remark } from './types.ts'
+import { type BootRemark, listRows, type Position } from './types.ts'
 
 const MOST_NAMES = 3
 
 /** If the next kernel is not known, any may be the one. */
 const mayBoot = (name: string, kernel: string | undefined): boolean => (kernel ?? name) === name
 
-export const judgePackages = (output: string, kernel: string | undefined): Remark[] => {
+export const judgePackages = (output: string, kernel: string | undefined): BootRemark[] => {
   const unconfigured = listRows(output, 'unconfigured').map(([name]) => nameOf(name))
   const unbuilt = [...output.matchAll(/^unbuilt (\S+) (\S+\/dkms\/([^/\s]+)\/\S+)$/gm)]
     .filter(
@@ -30,7 +30,7 @@ export const judgePackages = (output: string, kernel: string | undefined): Remar
   return [{ is: 'fault', clause: `dpkg has not configured ${list(names)}`, remedy }]
 }
 
-export const judgeInitrd = (output: string, kernel: string | undefined): Remark[] => {
+export const judgeInitrd = (output: string, kernel: string | undefined): BootRemark[] => {
   const [bare, cut, whole] = ['no-initrd', 'cut-initrd', 'whole-initrd'].map((label) =>
     listRows(output, label)
       .flat()
@@ -51,8 +51,8 @@ const MOUNT_FAULTS = new Map([
   ['read-only', 'will be read-only'],
 ])
 
-export const judgeMounts = (output: string): Remark[] => {
-  const byLine = new Map<string | undefined, Remark>()
+export const judgeMounts = (output: string): BootRemark[] => {
+  const byLine = new Map<string | undefined, BootRemark>()
   for (const [line, target, verdict = ''] of listRows(output, 'mount')) {
     if (byLine.get(line)?.is === 'fault') continue
     const [mount, fault] = [`the mount of ${nameOf(target)}`, MOUNT_FAULTS.get(verdict)]
@@ -68,7 +68,7 @@ export const judgeMounts = (output: string): Remark[] => {
 const isLoopback = (ip: string): boolean => ip.startsWith('127.') || ip === '::1'
 
 /** pmxcfs starts with any address that is not one of loopback. */
-export const judgeName = (output: string): Remark[] => {
+export const judgeName = (output: string): BootRemark[] => {
   const [next, now, line] = listRows(output, 'hostname')[0] ?? []
   const hostname = { path: '/etc/hostname', line: 1 }
   if (listRows(output, 'resolves').flat().every(isLoopback)) {
@@ -90,7 +90,7 @@ export const judgeName = (output: string): Remark[] => {
 
 const SSHD_CONFIG = '/etc/ssh/sshd_config'
 
-export function* judgeLogin(output: string): Generator<Remark> {
+export function* judgeLogin(output: string): Generator<BootRemark> {
   const toPosition = ([, path = SSHD_CONFIG, line]: string[] = []): Position => ({
     path,
     line: Number(line) || undefined,
@@ -148,7 +148,7 @@ export function* judgeLogin(output: string): Generator<Remark> {
     }
 }
 
-export function* judgeUnits(output: string): Generator<Remark> {
+export function* judgeUnits(output: string): Generator<BootRemark> {
   const states = new Map(listRows(output, 'unit').map(([unit = '', state]) => [unit, state]))
   const isReplaced = (unit: string): boolean =>
     (unit === 'networking' && listRows(output, 'foreign').length > 0) ||

@@ -19,7 +19,7 @@ export type Position = { path: string; line?: number | undefined }
  * A `fault` refuses a reboot, a `hazard` needs a person's decision, and a `gap` is what a check cannot tell.
  * `clause` may name a card or a mount point, but never quotes a line. `remedy` is a sentence.
  */
-export type Remark = {
+export type BootRemark = {
   is: 'fault' | 'hazard' | 'gap'
   clause: string
   at?: Position | undefined
@@ -29,7 +29,7 @@ export type Remark = {
 }
 
 export type BootReading = {
-  remarks: (Remark & { part: BootPart })[]
+  remarks: (BootRemark & { part: BootPart })[]
   /** These parts have not run to their end. */
   unread: BootPart[]
   /** A program of these parts has not answered in time, so they may have missed a fault. */

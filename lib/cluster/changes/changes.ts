@@ -9,7 +9,7 @@ import type { Events } from '../../base/events/types.ts'
 import { keyOf } from '../../base/keys.ts'
 import type { Log } from '../../base/log.ts'
 import { keyIn, type SiteId } from '../../base/sites.ts'
-import type { ConfigReading, Inventory } from '../guest-inventory.ts'
+import type { ConfigReading, GuestInventory } from '../guest-inventory.ts'
 import type { Guests } from '../proxmox/guests.ts'
 import type { Ssh } from '../ssh/ssh.ts'
 import type { ClusterSnapshot } from '../state/types.ts'
@@ -21,7 +21,7 @@ import { type KernelReadings, watchNodes } from './node-watch.ts'
 import { createPackageReader, nodeIn } from './package-reader.ts'
 import { createSurveyor, type FindRejection, type Surveyor } from './services/surveyor.ts'
 import type { OwnPaths, Survey } from './services/types.ts'
-import { changedSettings, isRevertible, type Reading, readingOf } from './settings.ts'
+import { changedSettings, type HashedSettings, isRevertible, readingOf } from './settings.ts'
 import { createChangeStore, KEPT_MS } from './store.ts'
 import type { Change, PackageRun, Revert } from './types.ts'
 import { createVersionStore, type VersionStore } from './version-store.ts'
@@ -61,7 +61,7 @@ export type ChangesOptions = {
   clock: Pick<Clock, 'now' | 'after'>
   log: Pick<Log, 'debug' | 'warn'>
   bus: Pick<Bus<Events>, 'on'>
-  inventory: Pick<Inventory, 'onRead'>
+  inventory: Pick<GuestInventory, 'onRead'>
   cluster: KernelReadings
   findRejection: FindRejection
   source: Pick<Guests, 'snapshots'>
@@ -81,7 +81,7 @@ export const createChanges = (options: ChangesOptions): Changes => {
   const store = createChangeStore(options.db)
   const versions = createVersionStore(options.db, site)
   const past = createGuestPast(options)
-  const hashes = new Map<string, Reading['hashes']>()
+  const hashes = new Map<string, HashedSettings['hashes']>()
   /** Times of readings without a change, which are stored together. */
   const readTimes = new Map<string, number>()
   let savedAt = clock.now()

@@ -6,10 +6,10 @@ import type { GuestConfig } from '../proxmox/guest-decode.ts'
 import type { SettingChange } from './types.ts'
 
 /** `null`: set, but it may hold a secret. */
-export type Settings = Record<string, string | null>
+export type FileSettings = Record<string, string | null>
 
 /** `hashes` of the hidden values stay in memory: a stored one would let passwords be guessed. */
-export type Reading = { settings: Settings; hashes?: Record<string, string> | undefined }
+export type HashedSettings = { settings: FileSettings; hashes?: Record<string, string> | undefined }
 
 /** Proxmox sets these by itself, for locks, snapshots and hibernation. */
 const NOISE = /^(?:digest|lock|parent|snaptime|snapstate|vmstate|vmgenid|meta|running.*)$/
@@ -26,8 +26,8 @@ export const readingOf = ({
   all,
   rawHash,
   rawHashes = {},
-}: Pick<GuestConfig, 'all' | 'rawHash' | 'rawHashes'>): Reading => {
-  const settings: Settings = {}
+}: Pick<GuestConfig, 'all' | 'rawHash' | 'rawHashes'>): HashedSettings => {
+  const settings: FileSettings = {}
   const hashes: Record<string, string> = {}
   for (const [key, value] of Object.entries({ ...all, ...(rawHash && { lxc: rawHash }) })) {
     if (NOISE.test(key)) continue
@@ -44,11 +44,11 @@ export const readingOf = ({
 const isRawLine = (key: string): boolean => key.startsWith('lxc.')
 
 /** Earlier releases stored only that a container has raw lines. */
-const lacksRawKeys = ({ settings }: Reading): boolean =>
+const lacksRawKeys = ({ settings }: HashedSettings): boolean =>
   'lxc' in settings && !Object.keys(settings).some(isRawLine)
 
 /** Without the earlier hashes, a hidden value counts as changed only if it was added or removed. */
-export const changedSettings = (was: Reading, is: Reading): SettingChange[] =>
+export const changedSettings = (was: HashedSettings, is: HashedSettings): SettingChange[] =>
   Object.keys({ ...was.settings, ...is.settings })
     .filter((key) => !(isRawLine(key) && lacksRawKeys(was)))
     .sort()

@@ -4,8 +4,8 @@ import { days } from '../../base/clock.ts'
 import type { Db } from '../../base/db/db.ts'
 import { RUN_GAP_MS } from './dpkg-log.ts'
 import type { OwnPaths, Survey } from './services/types.ts'
-import type { Settings } from './settings.ts'
-import type { Change, NewChange, PackageRun, SettingChange, Span } from './types.ts'
+import type { FileSettings } from './settings.ts'
+import type { Change, NewChange, PackageRun, SettingChange, TimeSpan } from './types.ts'
 
 export const KEPT_MS = days(90)
 /** For each object and kind, so that a guest's log cannot displace its configuration changes. */
@@ -18,9 +18,9 @@ const MOST_OF_SERVICES = 500
 type Row = Omit<Change, 'items' | 'services'> & { items: string; services: string | null }
 
 export type ChangeStore = {
-  settingsOf(object: string): { settings: Settings; readAt: number } | undefined
+  settingsOf(object: string): { settings: FileSettings; readAt: number } | undefined
   /** Stores a reading that began at `readAt`, with its difference to the one before. */
-  saveSettings(object: string, settings: Settings, readAt: number, change?: SettingRun): void
+  saveSettings(object: string, settings: FileSettings, readAt: number, change?: SettingRun): void
   /** Stores when settings were found unchanged, by object. */
   saveReadTimes(times: ReadonlyMap<string, number>): void
   /** Replaces the runs that end at `since` or later. A run that is known keeps its id. */
@@ -38,7 +38,7 @@ export type ChangeStore = {
   deleteBefore(at: number): number
 }
 
-type SettingRun = Span & { items: SettingChange[] }
+type SettingRun = TimeSpan & { items: SettingChange[] }
 
 const identifySubject = (change: Change): string =>
   change.kind === 'files' ? change.items.map(({ path }) => path).join() : `${change.services}`
@@ -91,7 +91,7 @@ export const createChangeStore = (db: Db): ChangeStore => {
         'select settings, read_at readAt from guest_settings where object = ?',
         [object],
       )
-      return row && { settings: JSON.parse(row.settings) as Settings, readAt: row.readAt }
+      return row && { settings: JSON.parse(row.settings) as FileSettings, readAt: row.readAt }
     },
     saveSettings: (object, settings, readAt, change) =>
       db.tx(() => {

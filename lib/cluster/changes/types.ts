@@ -39,7 +39,7 @@ export type FileChange = {
 export type FaultyFile = { path: string; version: string; line?: number | undefined }
 
 /** A card shows how a revert changes a file, with the faulty line first. */
-export type Difference = FileChange & { faulty?: FaultyFile | undefined }
+export type RevertDiff = FileChange & { faulty?: FaultyFile | undefined }
 
 /** These arguments of `change_revert` take back less than all that has changed since a file worked. */
 export type SmallestRevert = { changes: readonly number[]; path: string; lines?: readonly number[] }
@@ -64,12 +64,12 @@ export type ProgramChange = PackageChange & {
 }
 
 /** It happened between these times (ms). */
-export type Span = { earliest: number; latest: number }
+export type TimeSpan = { earliest: number; latest: number }
 
 /** `at` in ms. */
 export type PastSnapshot = { name: string; at: number }
 
-export type PackageRun = Span & { items: PackageChange[] }
+export type PackageRun = TimeSpan & { items: PackageChange[] }
 
 /** `version`: of an application or its libraries, which no package manager of the system has installed. */
 export type ChangeItems =
@@ -80,7 +80,7 @@ export type ChangeItems =
   | { kind: 'image'; items: ImageChange[] }
 
 /** `services`: the units and containers that it belongs to, by name. None: it concerns the whole guest. */
-export type NewChange = Span & ChangeItems & { services?: readonly string[] | undefined }
+export type NewChange = TimeSpan & ChangeItems & { services?: readonly string[] | undefined }
 
 export type Change = NewChange & { id: number; object: string }
 

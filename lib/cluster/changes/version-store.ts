@@ -8,7 +8,7 @@ import type { DataRecords } from './data/types.ts'
 import type { WorkingVersion } from './working-version.ts'
 
 /** The last whole run in a machine. `at` is in ms, or 0 if a run is due. `setAsideBytes`: the programs that going back has replaced. */
-export type Inspection = {
+export type VersionInspection = {
   at: number
   setAsideBytes: number
   /** When Jarvis last began to delete all of those programs (ms). */
@@ -21,8 +21,8 @@ export type Inspection = {
 export type VersionStore = {
   of(machine: string): readonly WorkingVersion[]
   save(machine: string, versions: readonly WorkingVersion[]): void
-  inspectionOf(machine: string): Inspection | undefined
-  saveInspection(machine: string, inspection: Inspection | undefined): void
+  inspectionOf(machine: string): VersionInspection | undefined
+  saveInspection(machine: string, inspection: VersionInspection | undefined): void
   requestInspection(machine: string): void
   dataOf(machine: string): DataRecords
   saveData(machine: string, records: DataRecords): void
@@ -52,7 +52,7 @@ export const createVersionStore = (db: Db, site: SiteId): VersionStore => ({
         [object, JSON.stringify(versions)],
       )
   },
-  inspectionOf: (machine) => readMark<Inspection>(db, nameMark(site, machine)) ?? undefined,
+  inspectionOf: (machine) => readMark<VersionInspection>(db, nameMark(site, machine)) ?? undefined,
   saveInspection(machine, inspection) {
     if (inspection || this.inspectionOf(machine))
       db.run(WRITE_MARK, [nameMark(site, machine), JSON.stringify(inspection ?? null)])

@@ -1,6 +1,6 @@
 /** A version of a program, package or image that Jarvis has seen in a machine. */
 
-export type Version = {
+export type SoftwareVersion = {
   kind: 'program' | 'package' | 'image'
   /** What it is a version of: the main path of a program, or the name of a package or container. */
   subject: string
@@ -12,7 +12,7 @@ export type Version = {
   services: readonly string[]
 }
 
-export type InstalledVersion = Version & {
+export type InstalledVersion = SoftwareVersion & {
   /** The arguments of `measure` and `keep`. */
   args: readonly string[]
   /** When it was installed (ms), if its services may still be running the version before. */

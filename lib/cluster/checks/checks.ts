@@ -15,17 +15,17 @@ import { createCheckStore } from './store.ts'
 import { correctProposed, requirePage, showsService } from './try-proposal.ts'
 import type {
   Check,
+  CheckHour,
   CheckMemory,
+  CheckOutage,
   CheckState,
   GuestSighting,
-  Hour,
-  Outage,
   PastResult,
-  Report,
+  PushReport,
   RunCheck,
   StatusTexts,
 } from './types.ts'
-import { createWatch, DAY_HOURS, type Watch } from './watch.ts'
+import { type CheckWatch, createWatch, DAY_HOURS } from './watch.ts'
 
 export type NewCheck = {
   definition: CheckDefinition
@@ -44,15 +44,15 @@ export type Checks = {
   /** Throws `not-found`. */
   find(name: string): CheckState
   /** The last 24 hours, from memory. Hours without a result are absent. */
-  day(name: string): readonly Hour[]
+  day(name: string): readonly CheckHour[]
   /** The same for all that is kept. */
-  history(name: string): Hour[]
+  history(name: string): CheckHour[]
   /** The same, with the stored hours summed up for each day. */
-  historyByDay(name: string): Hour[]
+  historyByDay(name: string): CheckHour[]
   /** The last 50, the oldest first. */
   results(name: string): readonly PastResult[]
   /** The newest first, with the one that lasts. */
-  outages(name: string): Outage[]
+  outages(name: string): CheckOutage[]
   /** Adds all or none. Throws `conflict`. */
   add(checks: readonly NewCheck[], by: string): void
   /** Both throw `not-found`, and `conflict` for a check that was not added. */
@@ -79,7 +79,7 @@ export type Checks = {
   /** It also accepts a URL from before a restore, which cannot be shown any more. */
   hasFormerToken(name: string): boolean
   /** False for an unknown token. */
-  push(token: string, report: Report): boolean
+  push(token: string, report: PushReport): boolean
   start(): void
   /** Writes hours and memory. Never throws. */
   save(): void
@@ -137,9 +137,9 @@ const mayShareCause = (failed: CheckState, { check, last }: CheckState): boolean
   (check.host !== undefined && mayBeWidespread(failed, check)) ||
   (failed.last?.code === 'no-resolver' && (check.type === 'dns' || isByName(check)))
 
-const indexByMachine = (watches: readonly Watch[]): Map<string | undefined, Watch[]> => {
+const indexByMachine = (watches: readonly CheckWatch[]): Map<string | undefined, CheckWatch[]> => {
   const index = new Map(
-    watches.map(({ check }): [string | undefined, Watch[]] => [machineOf(check), []]),
+    watches.map(({ check }): [string | undefined, CheckWatch[]] => [machineOf(check), []]),
   )
   for (const watch of watches) index.get(machineOf(watch.check))?.push(watch)
   return index
@@ -152,14 +152,14 @@ export const createChecks = (options: ChecksOptions): Checks => {
   const { db, clock, timeZone, log, guestOf } = options
   const startedAt = clock.now()
   const store = createCheckStore(db)
-  const watches = new Map<string, Watch>()
+  const watches = new Map<string, CheckWatch>()
   /** What the database holds of each. */
-  const saved = new WeakMap<Watch, { memory: string | undefined; at: number }>()
-  let sorted: Watch[] | undefined
-  let byMachine: Map<string | undefined, Watch[]> | undefined
+  const saved = new WeakMap<CheckWatch, { memory: string | undefined; at: number }>()
+  let sorted: CheckWatch[] | undefined
+  let byMachine: Map<string | undefined, CheckWatch[]> | undefined
   /** Push checks by the digests of their tokens, so that the time of a search tells nothing about a token. */
-  let byDigest: Map<string, Watch> | undefined
-  const unsaved = new Set<Watch>()
+  let byDigest: Map<string, CheckWatch> | undefined
+  const unsaved = new Set<CheckWatch>()
   let cancelSave: (() => void) | undefined
   let isStarted = false
   /** How the checks of environments run. */
@@ -192,7 +192,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
     return provisional.has(check) ? runProvisional(check) : options.run(check)
   }
 
-  const all = (): Watch[] => {
+  const all = (): CheckWatch[] => {
     sorted ??= [...watches].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, watch]) => watch)
     return sorted
   }
@@ -201,7 +201,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
     for (const watch of all()) watch.setMaintenance(maintenance.covers(watch.check.name))
   })
 
-  const saveOne = (watch: Watch): void => {
+  const saveOne = (watch: CheckWatch): void => {
     const { check, memory, day } = watch
     const before = saved.get(watch)!
     const now = { memory: essenceOf(memory), at: watch.state().last?.at ?? 0 }
@@ -211,7 +211,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
     for (const outage of watch.endedOutages) store.saveOutage(check.name, outage)
     saved.set(watch, now)
   }
-  const save = (some: readonly Watch[]): void => {
+  const save = (some: readonly CheckWatch[]): void => {
     try {
       if (some.length > 0) db.tx(() => some.forEach(saveOne))
       for (const { endedOutages } of some) endedOutages.length = 0
@@ -221,7 +221,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
     }
   }
 
-  const saveSoon = (watch: Watch): void => {
+  const saveSoon = (watch: CheckWatch): void => {
     unsaved.add(watch)
     cancelSave ??= clock.after(COLLECT_MS, () => {
       cancelSave = undefined
@@ -230,7 +230,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
     })
   }
   /** Also writes the last results. */
-  const saveAtEnd = (some: readonly Watch[]): void => {
+  const saveAtEnd = (some: readonly CheckWatch[]): void => {
     for (const watch of some) saved.get(watch)!.memory = undefined
     save(some)
   }
@@ -264,7 +264,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
     options.onChange()
   }
 
-  const open = (check: Check, given: CheckMemory = {}): Watch => {
+  const open = (check: Check, given: CheckMemory = {}): CheckWatch => {
     const stored: CheckMemory = JSON.parse(store.memoryOf(check.name) ?? '{}')
     const memory: CheckMemory = { ...stored, ...given }
     if (check.type === 'push') {
@@ -300,7 +300,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
     byMachine = undefined
     return watch
   }
-  const begin = (some: readonly Watch[]): void => {
+  const begin = (some: readonly CheckWatch[]): void => {
     for (const watch of some) watch.setMaintenance(maintenance.covers(watch.check.name))
     save(some.filter(({ check }) => check.type === 'push'))
     if (isStarted)
@@ -308,7 +308,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
         watch.runIn(i * Math.min(SPREAD_MS, seconds(watch.check.everySeconds) / some.length))
     if (some.length > 0) options.onChange()
   }
-  const drop = (watch: Watch): void => {
+  const drop = (watch: CheckWatch): void => {
     watch.stop()
     unsaved.delete(watch)
     watches.delete(idOf(watch.check.name))
@@ -318,12 +318,12 @@ export const createChecks = (options: ChecksOptions): Checks => {
     options.onChange()
   }
 
-  const watchOf = (name: string): Watch => {
+  const watchOf = (name: string): CheckWatch => {
     const watch = watches.get(idOf(name))
     if (watch) return watch
     throw new AppError('not-found', 'There is no check of this name.')
   }
-  const pushWatchOf = (token: string): Watch | undefined => {
+  const pushWatchOf = (token: string): CheckWatch | undefined => {
     byDigest ??= new Map(
       all()
         .filter(({ check }) => check.type === 'push')
@@ -331,7 +331,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
     )
     return byDigest.get(digestOf(token))
   }
-  const addedWatch = (name: string): Watch => {
+  const addedWatch = (name: string): CheckWatch => {
     const watch = watchOf(name)
     const { origin } = watch.check
     if (origin === 'added') return watch
@@ -365,7 +365,10 @@ export const createChecks = (options: ChecksOptions): Checks => {
   }
 
   /** Never rejects. A check that is not changed gets another try after the next start of Jarvis. */
-  const correct = async (watch: Watch, choose: () => Promise<CheckDefinition>): Promise<void> => {
+  const correct = async (
+    watch: CheckWatch,
+    choose: () => Promise<CheckDefinition>,
+  ): Promise<void> => {
     const { type, host, port, origin, lacksSecrets, ...before } = watch.check
     try {
       const definition = await choose()

@@ -1,13 +1,17 @@
 /** Binds a check to its guest. Proxmox gives the VMID of a deleted guest to the next new one. */
 import { ownerOf } from '../../base/ownership.ts'
-import type { CheckMemory, GuestSighting, Result } from './types.ts'
+import type { CheckMemory, CheckResult, GuestSighting } from './types.ts'
 
 /** As a proxy shows it for a service that is silent, gone or not ready. */
-const getsNoAnswer = ({ code, status = 0 }: Result): boolean =>
+const getsNoAnswer = ({ code, status = 0 }: CheckResult): boolean =>
   code === 'timeout' || [502, 503, 504].includes(status)
 
 /** Updates the memory of a check after a result. Returns false if another guest has its VMID now. */
-export const learnGuest = (memory: CheckMemory, guest: GuestSighting, result: Result): boolean => {
+export const learnGuest = (
+  memory: CheckMemory,
+  guest: GuestSighting,
+  result: CheckResult,
+): boolean => {
   const { guestIdentity: known } = memory
   const hasPassed = result.code === 'ok'
   const isOther = ownerOf({ is: 'check', of: known }, guest.identity) === 'foreign'

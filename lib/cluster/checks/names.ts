@@ -1,6 +1,6 @@
 /** Names of checks as people say them: the application, and its part in brackets. `AdGuard Home (DNS)`. */
 import { nameOf } from '../../base/sanitize.ts'
-import type { Owner } from '../inside/types.ts'
+import type { ServiceOwner } from '../inside/types.ts'
 
 /** Popular applications in their own spelling, each with its other names. Any other is named as its unit or container is. */
 const APPLICATIONS = `AdGuard Home, Alertmanager, Apache=apache2=httpd, Audiobookshelf, Authelia, authentik=goauthentik, Bazarr,
@@ -16,7 +16,7 @@ const APPLICATIONS = `AdGuard Home, Alertmanager, Apache=apache2=httpd, Audioboo
 const WEB_SERVER = /^(?:nginx|apache2|httpd|caddy|lighttpd|openresty|docker)$/
 
 /** It may pass requests on to an application, and wait for that. */
-export const isWebServer = ({ name }: Owner): boolean =>
+export const isWebServer = ({ name }: ServiceOwner): boolean =>
   name
     .split(/[^a-z\d]+/)
     .some((word) => WEB_SERVER.test(word) || /^(?:traefik|haproxy|proxy)$/.test(word))
@@ -52,7 +52,7 @@ export const plainName = (name: string): string =>
 
 /** `isAlone`: nothing else listens in the guest, so it is what the guest is for. */
 export const applicationOf = (
-  owner: Owner | undefined,
+  owner: ServiceOwner | undefined,
   guest: string,
   isAlone: boolean,
 ): string => {

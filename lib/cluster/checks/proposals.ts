@@ -1,5 +1,5 @@
 /** Checks that follow from the ports on which guests listen, and from the sites of their web servers. */
-import type { Inside, ListeningPort, Owner } from '../inside/types.ts'
+import type { Inside, ListeningPort, ServiceOwner } from '../inside/types.ts'
 import type { VirtualHost } from '../inside/virtual-hosts.ts'
 import { idOf } from './define.ts'
 import { applicationOf, isNodeExporter, partOf, plainName, withParts } from './names.ts'
@@ -14,11 +14,11 @@ export type ListeningGuest = {
   address: string
   inside: Inside
   /** Returns the name of the application to which a unit or container belongs. */
-  nameApplication?: ((owner: Owner | undefined) => string | undefined) | undefined
+  nameApplication?: ((owner: ServiceOwner | undefined) => string | undefined) | undefined
   sites?: readonly VirtualHost[] | undefined
 }
 
-export type Proposal = {
+export type CheckProposal = {
   /** Holds the address, so that a click accepts only what was shown. */
   id: string
   name: string
@@ -51,14 +51,14 @@ export const isService = ({ port, protocol, isLocal }: ListeningPort): boolean =
 
 export const mayBeHttp = ({ port }: { port: number }): boolean => !NOT_HTTP.has(port)
 
-const placeIn = (ref: string, isNode = false): Pick<Proposal, 'guest' | 'node'> =>
+const placeIn = (ref: string, isNode = false): Pick<CheckProposal, 'guest' | 'node'> =>
   isNode ? { node: ref } : { guest: ref }
 
 const proposePorts = (
   guests: readonly ListeningGuest[],
   checks: readonly Check[],
   names: Set<string>,
-): Proposal[] => {
+): CheckProposal[] => {
   const checked = new Set(
     checks.flatMap(({ guest, node, host, port }) => [
       `${guest ?? node} ${port}`,
@@ -73,14 +73,14 @@ const proposePorts = (
     const ports = [...new Map(used.filter(isService).map((p) => [p.port, p])).values()]
     const guest = plainName(name) || 'guest'
     const isAlone = !isNode && new Set(ports.map(({ owner }) => owner?.name)).size === 1
-    const findName = (owner: Owner | undefined): string =>
+    const findName = (owner: ServiceOwner | undefined): string =>
       nameApplication?.(owner)?.slice(0, LONGEST_NAME) ?? applicationOf(owner, guest, isAlone)
     const applications = ports.map(({ owner }) => findName(owner))
     return ports
       .filter(({ port }) => !checked.has(`${ref} ${port}`) && !checked.has(`${address} ${port}`))
       .sort((a, b) => a.port - b.port)
       .slice(0, MOST_PER_GUEST)
-      .map(({ port, owner }): Proposal => {
+      .map(({ port, owner }): CheckProposal => {
         const application = findName(owner)
         const hasParts = applications.filter((one) => one === application).length > 1
         const parts = hasParts ? [partOf(port)] : []
@@ -103,14 +103,14 @@ const proposeSites = (
   guests: readonly ListeningGuest[],
   checks: readonly Check[],
   names: Set<string>,
-): Proposal[] => {
+): CheckProposal[] => {
   const checked = new Set(
     checks.flatMap(({ http, connectTo }) =>
       http ? `${new URL(http).hostname} ${connectTo ?? 'anywhere'}` : [],
     ),
   )
   return guests.flatMap(({ ref, isNode, address, inside, sites = [] }) =>
-    sites.flatMap(({ name: host, ports }): Proposal[] => {
+    sites.flatMap(({ name: host, ports }): CheckProposal[] => {
       if (checked.has(`${host} anywhere`) || checked.has(`${host} ${address}`)) return []
       const listeners = ports.flatMap(
         (port) => inside.ports.find((one) => one.port === port && isService(one)) ?? [],
@@ -142,9 +142,9 @@ const describeImprovement = (check: Check, owner: string | undefined): string | 
 const proposeImprovements = (
   guests: readonly ListeningGuest[],
   checks: readonly Check[],
-): Proposal[] => {
+): CheckProposal[] => {
   const byRef = new Map(guests.map((guest) => [guest.ref, guest]))
-  return checks.flatMap((check): Proposal[] => {
+  return checks.flatMap((check): CheckProposal[] => {
     const { name, guest, node, host, port = 0, origin } = check
     const own = guest ?? node
     const machine = own ? byRef.get(own) : guests.find((one) => one.isNode && one.address === host)
@@ -164,7 +164,7 @@ const proposeImprovements = (
 export const proposalsFor = (
   guests: readonly ListeningGuest[],
   checks: readonly Check[],
-): Proposal[] => {
+): CheckProposal[] => {
   const names = new Set(checks.map(({ name }) => idOf(name)))
   return [
     ...proposePorts(guests, checks, names),

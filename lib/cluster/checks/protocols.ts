@@ -2,7 +2,7 @@
 // biome-ignore-all lint/suspicious/noControlCharactersInRegex: These protocols are binary.
 
 import type { Protocol } from '../../base/config/checks.ts'
-import type { Owner } from '../inside/types.ts'
+import type { ServiceOwner } from '../inside/types.ts'
 
 /**
  * A refused login counts as `ready`. A server that is `barred` turns the address away before any login.
@@ -153,7 +153,10 @@ export const TLS_PORTS = [465, 636, 853, 990, 993, 995, 8883]
 const OTHER_PORTS = [...TLS_PORTS, 4444, 4567, 4568, 16_379]
 const COMPANION = /exporter|admin|commander|insight|explorer/i
 
-export const guessProtocol = (port: number, owner: Owner['name'] = ''): Protocol | undefined => {
+export const guessProtocol = (
+  port: number,
+  owner: ServiceOwner['name'] = '',
+): Protocol | undefined => {
   const byPort = SERVERS.find(({ ports }) => ports.includes(port))
   if (byPort || OTHER_PORTS.includes(port) || COMPANION.test(owner)) return byPort?.protocol
   return SERVERS.find(({ names }) => names.test(owner))?.protocol

@@ -1,7 +1,7 @@
 /** Added checks, what is learnt about each check, its hours and its outages, and the text of the status page. */
 import type { CheckDefinition } from '../../base/config/checks.ts'
 import type { Db } from '../../base/db/db.ts'
-import type { CheckMemory, Hour, Outage, StatusTexts } from './types.ts'
+import type { CheckHour, CheckMemory, CheckOutage, StatusTexts } from './types.ts'
 
 export const createCheckStore = (db: Db) => ({
   definitions: (): CheckDefinition[] =>
@@ -40,14 +40,14 @@ export const createCheckStore = (db: Db) => ({
     db.run('replace into check_memory (name, memory) values (?, ?)', [name, JSON.stringify(memory)])
   },
   /** The oldest first. */
-  hours: (name: string, since: number): Hour[] =>
-    db.all<Hour>(
+  hours: (name: string, since: number): CheckHour[] =>
+    db.all<CheckHour>(
       'select at, up, down, answers, ms from check_hours where name = ? and at >= ? order by at',
       [name, since],
     ),
   /** Sums for each day in UTC, the oldest first. */
-  days: (name: string, until: number): Hour[] =>
-    db.all<Hour>(
+  days: (name: string, until: number): CheckHour[] =>
+    db.all<CheckHour>(
       `select min(at) as at, sum(up) as up, sum(down) as down, sum(answers) as answers, sum(ms) as ms
        from check_hours where name = ? and at < ? group by at / 86400000 order by 1`,
       [name, until],
@@ -61,19 +61,19 @@ export const createCheckStore = (db: Db) => ({
   saveStatusTexts({ title, note, notedAt }: StatusTexts): void {
     db.run('replace into status_page values (1, ?, ?, ?)', [title, note, notedAt])
   },
-  saveHour(name: string, { at, up, down, answers, ms }: Hour): void {
+  saveHour(name: string, { at, up, down, answers, ms }: CheckHour): void {
     db.run('replace into check_hours (name, at, up, down, answers, ms) values (?, ?, ?, ?, ?, ?)', [
       ...[name, at, up, down, answers, ms],
     ])
   },
   /** The newest first. */
-  outages: (name: string, most: number): Outage[] =>
-    db.all<Outage>(
+  outages: (name: string, most: number): CheckOutage[] =>
+    db.all<CheckOutage>(
       `select began_at as "from", ended_at as until, reason from check_outages
        where name = ? order by began_at desc limit ?`,
       [name, most],
     ),
-  saveOutage(name: string, { from, until, reason }: Outage): void {
+  saveOutage(name: string, { from, until, reason }: CheckOutage): void {
     db.run('replace into check_outages (name, began_at, ended_at, reason) values (?, ?, ?, ?)', [
       name,
       from,

@@ -5,13 +5,13 @@ import type { VirtualHost } from '../inside/virtual-hosts.ts'
 import { checkOf } from './define.ts'
 import { isNodeExporter } from './names.ts'
 import { isOfProxy, NOT_FOUND } from './not-found.ts'
-import { HTTPS_PORTS, mayBeHttp, type Proposal } from './proposals.ts'
+import { type CheckProposal, HTTPS_PORTS, mayBeHttp } from './proposals.ts'
 import { guessProtocol, TLS_PORTS } from './protocols.ts'
 import { REDIRECTS } from './run/redirects.ts'
-import type { Check, CheckState, Result, ResultCode, RunCheck } from './types.ts'
+import type { Check, CheckResult, CheckState, ResultCode, RunCheck } from './types.ts'
 
 type Question = Partial<CheckDefinition>
-type Ask = (question: Question) => Promise<Result>
+type Ask = (question: Question) => Promise<CheckResult>
 
 const TRY_S = 3
 /** With these results, the server has answered in the protocol of the question. */
@@ -24,7 +24,7 @@ const mayAccept = ({ connectTo }: Question, status: number): boolean =>
   !connectTo || status !== NOT_FOUND
 
 /** A page that asks for a login, or refuses Jarvis, shows that its service answers. */
-const acceptStatus = (question: Question, { code, status }: Result): Question =>
+const acceptStatus = (question: Question, { code, status }: CheckResult): Question =>
   code === 'status' && status && mayAccept(question, status)
     ? { ...question, status: [200, status] }
     : question
@@ -50,7 +50,7 @@ const tryPage = async (
   host: string,
   port: number,
   ask: Ask,
-): Promise<[Question, Result] | undefined> => {
+): Promise<[Question, CheckResult] | undefined> => {
   const secure = { http: `https://${host}:${port}/` }
   const overTls = await ask({ ...secure, insecure: true })
   if (overTls.status || overTls.certificate) return [await chooseTrust(secure, ask), overTls]
@@ -66,7 +66,7 @@ const tryPage = async (
 
 /** A site that is down now gets its check all the same. */
 const trySite = async (
-  { address: connectTo, port }: Proposal,
+  { address: connectTo, port }: CheckProposal,
   { name, ports }: VirtualHost,
   ask: Ask,
 ): Promise<Question> => {
@@ -84,7 +84,7 @@ const trySite = async (
   return { ...question, http: new URL(question.http!).href, connectTo }
 }
 
-type Listener = Pick<Proposal, 'address' | 'port' | 'owner'>
+type Listener = Pick<CheckProposal, 'address' | 'port' | 'owner'>
 
 const tryPort = async ({ address, port, owner }: Listener, ask: Ask): Promise<Question> => {
   const host = isIPv6(address) ? `[${address}]` : address
@@ -117,7 +117,7 @@ const askAs =
   (question) =>
     run(checkOf({ name, guest, everySeconds: 60, timeoutSeconds: TRY_S, ...question }, 'added'))
 
-const findQuestion = (proposal: Proposal, run: RunCheck): Promise<Question> => {
+const findQuestion = (proposal: CheckProposal, run: RunCheck): Promise<Question> => {
   const { site } = proposal
   const ask = askAs(proposal, run)
   return site ? trySite(proposal, site, ask) : tryPort(proposal, ask)
@@ -127,7 +127,7 @@ const findQuestion = (proposal: Proposal, run: RunCheck): Promise<Question> => {
 export const PROPOSED_EVERY_S = 40
 
 export const definitionFor = async (
-  proposal: Proposal,
+  proposal: CheckProposal,
   run: RunCheck,
 ): Promise<CheckDefinition> => {
   const { name, guest, node } = proposal
@@ -146,7 +146,7 @@ const isTelling = ({ protocol, http, certificate, uncached }: Question): boolean
 /** Gives a stored check its node, or replaces only what it asks. Returns undefined if its server does not answer the better question. */
 export const improveCheck = async (
   check: Check,
-  proposal: Proposal,
+  proposal: CheckProposal,
   run: RunCheck,
 ): Promise<CheckDefinition | undefined> => {
   const { type, host, port, origin, lacksSecrets, ...definition } = check
@@ -160,7 +160,7 @@ export const improveCheck = async (
 }
 
 /** The 404 of a proxy, and any 5xx, show nothing about the service in its working state. */
-export const showsService = (state: CheckState, { code, status }: Result): boolean =>
+export const showsService = (state: CheckState, { code, status }: CheckResult): boolean =>
   code === 'ok' ||
   (code === 'status' && status !== undefined && !(status === NOT_FOUND && isOfProxy(state)))
 
@@ -173,7 +173,7 @@ export const requirePage = (check: Check): CheckDefinition => {
 
 const correctPage = async (
   definition: CheckDefinition,
-  result: Result | undefined,
+  result: CheckResult | undefined,
   ask: Ask,
 ): Promise<CheckDefinition> => {
   const { insecure, anyIssuer, status = [], ...kept } = definition
@@ -189,7 +189,7 @@ const correctPage = async (
  */
 export const correctProposed = async (
   { check, owner, hasPassed }: CheckState,
-  result: Result,
+  result: CheckResult,
   run: RunCheck,
 ): Promise<CheckDefinition> => {
   const { type, host = '', port = 0, origin, lacksSecrets, ...definition } = check

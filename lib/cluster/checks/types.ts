@@ -1,7 +1,7 @@
 /** Service checks: what is asked, what was answered, and what follows from it. Times in ms since 1970. */
 
 import type { CheckDefinition, CheckType } from '../../base/config/checks.ts'
-import type { Owner } from '../inside/types.ts'
+import type { ServiceOwner } from '../inside/types.ts'
 
 export type Check = CheckDefinition & {
   type: CheckType
@@ -32,7 +32,7 @@ export type ResultCode =
   | 'reported'
   | 'cannot-run' // says nothing about the service
 
-export type Result = {
+export type CheckResult = {
   code: ResultCode
   /** A few words, without anything that the service wrote: `connection refused`, `HTTP 502`. */
   text: string
@@ -53,14 +53,14 @@ export type Result = {
   advice?: string | undefined
 }
 
-export type PastResult = Pick<Result, 'code' | 'text' | 'ms'> & {
+export type PastResult = Pick<CheckResult, 'code' | 'text' | 'ms'> & {
   at: number
   /** `retrying`: a failure with which it was not down yet. */
   status: 'up' | 'down' | 'retrying' | 'pending' | 'maintenance'
 }
 
 /** From the first failure; `until` is undefined while it lasts. */
-export type Outage = { from: number; until: number | undefined; reason: string }
+export type CheckOutage = { from: number; until: number | undefined; reason: string }
 
 /** What tells a guest from a later one with the same VMID. */
 export type GuestIdentity = { name: string; macs: readonly string[] }
@@ -70,7 +70,7 @@ export type GuestSighting = Pick<CheckMemory, 'owner' | 'likelyOwner'> & {
   identity?: GuestIdentity | undefined
   address?: string | undefined
   /** The only one of its services that is unwell, and that no other check watches. */
-  suspect?: Owner | undefined
+  suspect?: ServiceOwner | undefined
   /** There is a look into it. */
   isSeen?: boolean | undefined
 }
@@ -99,9 +99,9 @@ export type CheckMemory = {
   /** On the status page. A tick on the page outranks `statusPage`, except that of jarvis.yaml. */
   isListed?: boolean | undefined
   /** What listened on its port when the guest was last looked into. */
-  owner?: Owner | undefined
+  owner?: ServiceOwner | undefined
   /** For a check that goes through a proxy: the only service of its guest, or the only one that fails with it. */
-  likelyOwner?: Owner | undefined
+  likelyOwner?: ServiceOwner | undefined
   /** Of a push check: the secret part of its URL, and the last call, or else its creation. */
   token?: string | undefined
   pushedAt?: number | undefined
@@ -135,7 +135,7 @@ export type CheckState = Pick<
   status: 'up' | 'down' | 'pending'
   /** For `down`: the first failure. */
   since: number
-  last: (Result & { at: number }) | undefined
+  last: (CheckResult & { at: number }) | undefined
   /** It goes down and comes back by itself, again and again. */
   isFlapping: boolean
   /** With a schedule: the run whose call is awaited. */
@@ -149,13 +149,13 @@ export type CheckState = Pick<
 }
 
 /** `up` and `down` in seconds; `ms` is the sum over the good `answers`. */
-export type Hour = { at: number; up: number; down: number; answers: number; ms: number }
+export type CheckHour = { at: number; up: number; down: number; answers: number; ms: number }
 
 /** What a job tells its push check. `progress` says only that it is at work. */
-export type Report = 'success' | 'failure' | 'progress'
+export type PushReport = 'success' | 'failure' | 'progress'
 
 /** Never rejects. */
-export type RunCheck = (check: Check) => Promise<Result>
+export type RunCheck = (check: Check) => Promise<CheckResult>
 
 /** What the owner has written on the status page. Both texts may be empty. */
 export type StatusTexts = { title: string; note: string; notedAt: number }

@@ -2,18 +2,18 @@
 
 import { type Clock, hours, isWithin, minutes, seconds, stopwatch } from '../../base/clock.ts'
 import { dayName, duration, timeOfDay } from '../../base/format.ts'
-import type { Owner } from '../inside/types.ts'
+import type { ServiceOwner } from '../inside/types.ts'
 import { dueAfter, graceOf } from './deadline.ts'
 import { learnGuest } from './guest-binding.ts'
 import { keepResult } from './recent.ts'
 import type {
   Check,
+  CheckHour,
   CheckMemory,
+  CheckOutage,
+  CheckResult,
   CheckState,
   GuestSighting,
-  Hour,
-  Outage,
-  Result,
   RunCheck,
 } from './types.ts'
 
@@ -21,7 +21,7 @@ type Options = {
   check: Check
   memory: CheckMemory
   /** The stored hours of the last day, the oldest first. */
-  day: Hour[]
+  day: CheckHour[]
   clock: Clock
   timeZone: string
   /** When Jarvis started. */
@@ -32,7 +32,7 @@ type Options = {
   onChange(before: CheckState, now: CheckState): void
 }
 
-export type Watch = ReturnType<typeof createWatch>
+export type CheckWatch = ReturnType<typeof createWatch>
 
 /** Without `retries`, a first failure is confirmed this much later. */
 const CONFIRM_MS = seconds(2)
@@ -40,7 +40,7 @@ const CONFIRM_MS = seconds(2)
 const OUTAGE = { every: seconds(5), lasts: minutes(5) }
 /** A service that is being started gets this long for its first answer. */
 const START_MS = minutes(3)
-const PAUSED: Result = { code: 'cannot-run', text: 'paused' }
+const PAUSED: CheckResult = { code: 'cannot-run', text: 'paused' }
 const FLAPS = 3
 export const DAY_HOURS = 24
 /** Jobs that call this often get a full interval after a start of Jarvis, which may have missed calls. */
@@ -61,7 +61,7 @@ export const createWatch = (options: Options) => {
   let recoveries: number[] = []
   let running: Promise<void> | undefined
   let cancel: (() => void) | undefined
-  const endedOutages: Outage[] = []
+  const endedOutages: CheckOutage[] = []
   let isStopped = false
   let isInMaintenance = false
   /** It is set from the start of its service until the first success. */
@@ -81,7 +81,7 @@ export const createWatch = (options: Options) => {
   /** How long a push check has had no call. */
   let silentMs = stopwatch(clock, awaitedSince)
 
-  const named: Owner | undefined = check.container
+  const named: ServiceOwner | undefined = check.container
     ? { kind: 'container', name: check.container }
     : check.unit === undefined
       ? undefined
@@ -120,7 +120,7 @@ export const createWatch = (options: Options) => {
   const interval = () => (check.type === 'push' ? Math.min(every, seconds(10)) : every)
 
   /** The time since the last result counts for the status that held in it. Retrying counts as down, as in Uptime Kuma. */
-  const count = ({ ms }: Pick<Result, 'ms'>, now: number) => {
+  const count = ({ ms }: Pick<CheckResult, 'ms'>, now: number) => {
     const at = now - (now % hours(1))
     if (day.at(-1)?.at !== at) day.push({ at, up: 0, down: 0, answers: 0, ms: 0 })
     day.splice(0, day.length - DAY_HOURS)
@@ -134,7 +134,7 @@ export const createWatch = (options: Options) => {
     hour.ms += ms
   }
 
-  const statusAfter = ({ code }: Result): CheckState['status'] => {
+  const statusAfter = ({ code }: CheckResult): CheckState['status'] => {
     if (code === 'cannot-run' || isInMaintenance) return 'pending'
     if (code === 'ok') return 'up'
     if (isStarting()) return 'pending'
@@ -151,7 +151,7 @@ export const createWatch = (options: Options) => {
   }
 
   /** Many databases admit only their application, so only a change of the answer tells of a fault. */
-  const judgeRefusal = (result: Result): Result => {
+  const judgeRefusal = (result: CheckResult): CheckResult => {
     if (!check.protocol || result.code !== 'ok') return result
     if (!result.refusal) memory.admittedBy = check.tcp
     else if (memory.admittedBy === check.tcp)
@@ -160,7 +160,7 @@ export const createWatch = (options: Options) => {
   }
 
   /** A push check looks at its deadline every few seconds; only calls and changes are its results. */
-  const record = (given: Result, isCall = false) => {
+  const record = (given: CheckResult, isCall = false) => {
     const result = memory.isPaused ? PAUSED : judgeRefusal(given)
     const [before, now, next] = [state, clock.now(), statusAfter(result)]
     count(result, now)
@@ -204,7 +204,7 @@ export const createWatch = (options: Options) => {
     )
   }
 
-  const pushResult = (): Result => {
+  const pushResult = (): CheckResult => {
     const { hasPassed, hasReportedFailure, pushedAt = 0, excusedAt = 0 } = memory
     const isLate = awaitedSince + silentMs() > dueAt + graceOf(check)
     const hadFailed = (): boolean =>
@@ -257,7 +257,7 @@ export const createWatch = (options: Options) => {
   return {
     check,
     memory,
-    day: day as readonly Hour[],
+    day: day as readonly CheckHour[],
     /** Those that are not stored yet, the oldest first. The list is emptied when they are. */
     endedOutages,
     endOutage,

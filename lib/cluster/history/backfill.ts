@@ -8,9 +8,9 @@ import { isKeyOf, keyOf, parseKey } from '../../base/keys.ts'
 import type { Log } from '../../base/log.ts'
 import type { ProxmoxSource } from '../poll/proxmox-source.ts'
 import { failureText } from '../poll/readings.ts'
-import type { Sample, Timeframe } from '../proxmox/types.ts'
+import type { RrdSample, Timeframe } from '../proxmox/types.ts'
 import type { ClusterSnapshot } from '../state/types.ts'
-import { type Block, indexOf, MINUTE, QUARTER, type Step, slotOf } from './blocks.ts'
+import { type Block, indexOf, MINUTE, QUARTER, type SlotLength, slotOf } from './blocks.ts'
 import { isDiskSubject, ownerOfRootDisk } from './disks.ts'
 
 /**
@@ -32,7 +32,7 @@ export type BackfillOptions = {
   snapshot(): ClusterSnapshot
   /** Whether the subject has enough gaps to justify a request. */
   hasGaps(subject: string, timeframe: Timeframe): boolean
-  store(subject: string, samples: Sample[], timeframe: Timeframe): void
+  store(subject: string, samples: RrdSample[], timeframe: Timeframe): void
   /** How many sites read their history at once. Together they take the time of one. */
   sites?: number | undefined
   signal: AbortSignal
@@ -88,10 +88,10 @@ export const readGaps = (
   })
 }
 
-type Reader = (timeframe: Timeframe) => Promise<Sample[]>
+type Reader = (timeframe: Timeframe) => Promise<RrdSample[]>
 
 /** Proxmox records a use of 0 for a container that is off, which is no reading. */
-const rootDiskIn = ({ time, rootused, disk }: Sample): Sample => {
+const rootDiskIn = ({ time, rootused, disk }: RrdSample): RrdSample => {
   const used = rootused ?? disk
   return used ? { time, used } : { time }
 }
@@ -132,8 +132,8 @@ const keys = (subject: string) =>
  */
 export const fillFromRrd = (
   subject: string,
-  samples: Sample[],
-  blockFor: (step: Step, at: number) => Block | undefined,
+  samples: RrdSample[],
+  blockFor: (step: SlotLength, at: number) => Block | undefined,
 ): number => {
   const interval = sampleInterval(samples)
   if (interval === undefined) return 0
@@ -145,7 +145,7 @@ export const fillFromRrd = (
     if (interval <= MINUTE) for (const { at, value } of known) filled += put(MINUTE, at, value)
     for (const { at, value } of quarters(known, interval)) filled += put(QUARTER, at, value)
 
-    function put(step: Step, at: number, value: number): number {
+    function put(step: SlotLength, at: number, value: number): number {
       const block = blockFor(step, at)
       if (!block) return 0
       const i = indexOf(step, metric, slotOf(step, at))
@@ -158,7 +158,7 @@ export const fillFromRrd = (
   return filled
 }
 
-const sampleInterval = (samples: Sample[]): number | undefined => {
+const sampleInterval = (samples: RrdSample[]): number | undefined => {
   let smallest: number | undefined
   for (let i = 1; i < samples.length; i++) {
     const gap = samples[i]!.time - samples[i - 1]!.time

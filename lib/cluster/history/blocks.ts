@@ -6,33 +6,38 @@
 import type { Db } from '../../base/db/db.ts'
 
 /** Length of a slot in seconds. */
-export type Step = 60 | 900
-export const MINUTE: Step = 60
-export const QUARTER: Step = 900
+export type SlotLength = 60 | 900
+export const MINUTE: SlotLength = 60
+export const QUARTER: SlotLength = 900
 
-const SLOTS: Record<Step, number> = { 60: 60, 900: 96 }
+const SLOTS: Record<SlotLength, number> = { 60: 60, 900: 96 }
 
 /** Length of a block in ms: an hour or a day. */
-export const spanOf = (step: Step): number => SLOTS[step] * step * 1000
-export const startOf = (step: Step, at: number): number => at - (at % spanOf(step))
-export const slotOf = (step: Step, at: number): number =>
+export const spanOf = (step: SlotLength): number => SLOTS[step] * step * 1000
+export const startOf = (step: SlotLength, at: number): number => at - (at % spanOf(step))
+export const slotOf = (step: SlotLength, at: number): number =>
   Math.floor((at % spanOf(step)) / (step * 1000))
 
 export type Block = {
   subject: string
-  step: Step
+  step: SlotLength
   start: number
   data: Float32Array
   dirty: boolean
 }
 
 /** Index of a metric's slot in a block. */
-export const indexOf = (step: Step, metric: number, slot: number): number =>
+export const indexOf = (step: SlotLength, metric: number, slot: number): number =>
   metric * SLOTS[step] + slot
 
 export const metricsIn = ({ step, data }: Block): number => data.length / SLOTS[step]
 
-export const emptyBlock = (subject: string, step: Step, start: number, metrics: number): Block => ({
+export const emptyBlock = (
+  subject: string,
+  step: SlotLength,
+  start: number,
+  metrics: number,
+): Block => ({
   subject,
   step,
   start,
@@ -44,7 +49,7 @@ export const emptyBlock = (subject: string, step: Step, start: number, metrics: 
 export const loadBlock = (
   db: Db,
   subject: string,
-  step: Step,
+  step: SlotLength,
   start: number,
   metrics: number,
 ): Block | undefined => {
@@ -78,7 +83,7 @@ export const storeBlocks = (db: Db, blocks: Block[]): void => {
 }
 
 /** Deletes blocks that ended before `before` (ms); returns their number. */
-export const dropBlocks = (db: Db, step: Step, before: number): number =>
+export const dropBlocks = (db: Db, step: SlotLength, before: number): number =>
   db.run('delete from samples where step = ? and start < ?', [step, before - spanOf(step)]).changes
 
 /**

@@ -11,7 +11,7 @@ import type { Log } from '../../base/log.ts'
 import type { SiteId } from '../../base/sites.ts'
 import type { ProxmoxSource } from '../poll/proxmox-source.ts'
 import type { Net } from '../poll/readings.ts'
-import type { Sample, Timeframe, Vmid } from '../proxmox/types.ts'
+import type { RrdSample, Timeframe, Vmid } from '../proxmox/types.ts'
 import type { ClusterSnapshot } from '../state/types.ts'
 import { type BackfillOptions, backfill, fillFromRrd } from './backfill.ts'
 import {
@@ -19,7 +19,7 @@ import {
   indexOf,
   MINUTE,
   QUARTER,
-  type Step,
+  type SlotLength,
   slotOf,
   startOf,
   storeBlocks,
@@ -30,7 +30,7 @@ import { createOnDemand, isLastHour, type OnDemand } from './on-demand.ts'
 import { createSamples, KEEP_MS, type Metric, metricsOf, type Samples } from './samples.ts'
 
 /** `from` and `to` in ms; `step` in seconds, rounded up to whole minutes. */
-export type Span = { from: number; to: number; step: number }
+export type HistorySpan = { from: number; to: number; step: number }
 /** `values[i]` is the average of the step that begins at `times[i]` (ms); null = gap. */
 export type Series = { times: number[]; values: (number | null)[] }
 
@@ -41,7 +41,7 @@ export type History = {
    * node). At most 3000 steps. Gaps in a span of the last hour are filled from Proxmox afterwards,
    * one subject after the other; see `fillCount`.
    */
-  series(subject: string, metric: Metric, span: Span): Series
+  series(subject: string, metric: Metric, span: HistorySpan): Series
   /**
    * Fills gaps since `from` (ms; at most a day) from Proxmox, for an answer that is given only once.
    * Waits at most 2 s. Undefined if nothing is read: there are no gaps, or too many have asked.
@@ -102,7 +102,7 @@ export const createHistory = ({ db, clock, log, source, site, sites }: HistoryOp
     const { values } = series(subject, metricsOf(subject)[0]!, { from, to, step })
     return values.filter((v) => v === null).length > values.length / 20
   }
-  const store = (subject: string, rows: Sample[], timeframe: Timeframe) => {
+  const store = (subject: string, rows: RrdSample[], timeframe: Timeframe) => {
     const blocks = fillGaps(samples, subject, rows, clock.now())
     // A page asks for the hour of each guest, and asks again if a crash has lost it.
     if (timeframe === 'hour') samples.storeLater(blocks)
@@ -202,9 +202,9 @@ const recordStorages = (snapshot: ClusterSnapshot, at: number, add: Add, storage
   }
 }
 
-const seriesOf = (samples: Samples, subject: string, metric: Metric, span: Span): Series => {
+const seriesOf = (samples: Samples, subject: string, metric: Metric, span: HistorySpan): Series => {
   const step = Math.max(1, Math.ceil(span.step / 60)) * 60_000
-  const base: Step = step >= QUARTER * 1000 ? QUARTER : MINUTE
+  const base: SlotLength = step >= QUARTER * 1000 ? QUARTER : MINUTE
   const from = span.from - (span.from % step)
   const count = Math.min(MAX_STEPS, Math.max(0, Math.ceil((span.to - from) / step)))
   const times: number[] = []
@@ -217,7 +217,7 @@ const seriesOf = (samples: Samples, subject: string, metric: Metric, span: Span)
 }
 
 /** Averages over time ranges; reads each block once. */
-const reader = (block: (at: number) => Block, base: Step, metric: number) => {
+const reader = (block: (at: number) => Block, base: SlotLength, metric: number) => {
   let current: Block | undefined
   return (from: number, to: number): number | undefined => {
     let sum = 0
@@ -248,11 +248,11 @@ const computeForecasts = (storages: Set<string>, series: History['series'], now:
 }
 
 /** Adds RRD samples where we have none, and returns the blocks to store. */
-const fillGaps = (samples: Samples, subject: string, rows: Sample[], now: number): Block[] => {
+const fillGaps = (samples: Samples, subject: string, rows: RrdSample[], now: number): Block[] => {
   samples.updateDay(subject)
   const blocks = new Map<string, Block>()
   let last: Block | undefined
-  const blockFor = (step: Step, at: number): Block | undefined => {
+  const blockFor = (step: SlotLength, at: number): Block | undefined => {
     if (at < now - KEEP_MS[step] || at > now) return undefined
     if (last?.step === step && last.start === startOf(step, at)) return last
     const key = `${step} ${startOf(step, at)}`

@@ -15,7 +15,7 @@ import {
   loadBlock,
   MINUTE,
   QUARTER,
-  type Step,
+  type SlotLength,
   slotOf,
   startOf,
   storeBlocks,
@@ -38,7 +38,7 @@ export const metricsOf = (subject: string): Metric[] =>
       : MACHINE
 
 /** How long blocks are kept, in ms. */
-export const KEEP_MS: Record<Step, number> = { 60: hours(24), 900: days(30) }
+export const KEEP_MS: Record<SlotLength, number> = { 60: hours(24), 900: days(30) }
 
 /** Days are the larger blocks, and can be rebuilt from their hours. Divides a day. */
 const DAYS_EVERY_MS = hours(6)
@@ -51,7 +51,7 @@ export type Samples = {
   /** Adds a reading to the average of its minute; values in the order of `metricsOf`. */
   add(subject: string, at: number, values: (number | undefined)[]): void
   /** The block for a point in time: from memory, from the database, or empty. */
-  block(subject: string, step: Step, at: number): Block
+  block(subject: string, step: SlotLength, at: number): Block
   /** Updates the quarters of the current day from its minutes. */
   updateDay(subject: string): void
   /** Keeps changed blocks in memory until the hour ends, or until `flush`. */
@@ -73,7 +73,7 @@ export const createSamples = ({ db, clock, log, site }: Options): Samples => {
   let unsaved: Minutes | undefined
   let hasFailed = false
 
-  const block = (subject: string, step: Step, at: number): Block => {
+  const block = (subject: string, step: SlotLength, at: number): Block => {
     const start = startOf(step, at)
     const existing = open.get(subject)
     const inMemory = step === MINUTE ? existing?.hour : existing?.day
@@ -205,7 +205,8 @@ export const createSamples = ({ db, clock, log, site }: Options): Samples => {
   }
 }
 
-const idOf = (subject: string, step: Step, start: number): string => `${subject} ${step} ${start}`
+const idOf = (subject: string, step: SlotLength, start: number): string =>
+  `${subject} ${step} ${start}`
 
 const updateDay = ({ hour, day }: HourAndDay) => {
   if (hour.dirty) addHourToDay(hour, day)

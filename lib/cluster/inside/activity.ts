@@ -88,14 +88,14 @@ managers='${MANAGERS}'
 )
 
 /** Times in ms since 1970. */
-export type Activity = {
+export type GuestActivity = {
   /** When the newest process of a package manager began. */
   installingSince: number | undefined
   /** `isBusy`: a command such as a copy runs in it. */
   terminals: { usedAt: number; isBusy: boolean }[]
 }
 
-export const parseActivity = (text: string, at: number): Activity => {
+export const parseActivity = (text: string, at: number): GuestActivity => {
   const ages = [...text.matchAll(/^installing (\d{1,10})$/gm)].map(([, age]) => Number(age))
   // A key may fall into the run of the script. A time far ahead stems from a clock that was set back.
   const rows = [...text.matchAll(/^terminal (-\d|\d{1,10}) (busy|quiet)$/gm)]

@@ -68,14 +68,14 @@ export const isFrozen = (reply: AgentReply): boolean =>
   reply.is === 'answer' && reply.value === 'frozen'
 
 /** `isConnected`: an agent has opened its port, and has not ended. `counters` changes with any traffic of the VM. */
-export type Signs = { isConnected: boolean; counters: string }
+export type AgentSigns = { isConnected: boolean; counters: string }
 
 /** Reads what the node sees of a VM without its help. Returns undefined if QEMU does not answer. */
 export const readSigns = async (
   ssh: Pick<Ssh, 'exec'>,
   { node, vmid }: Vm,
   signal: AbortSignal,
-): Promise<Signs | undefined> => {
+): Promise<AgentSigns | undefined> => {
   const words = ['perl', '-e', SIGNS, '--', String(vmid)]
   const { stdout } = await ssh.exec(node, words, { timeoutMs: REQUEST_MS, signal })
   const [, port, counters] = /^(open|closed) (\d+ \d+)$/m.exec(stdout) ?? []

@@ -1,13 +1,13 @@
 /** How a compose project was started, from the labels of its containers. Pure. */
 
-export type Labels = Record<string, string>
+export type ContainerLabels = Record<string, string>
 export const PREFIX = 'com.docker.compose.'
 
 /** Absolute paths. */
 export type ComposeStart = { files: string[]; directory: string; envFiles: string[] }
 
 /** Older versions of compose wrote paths relative to the directory; `-` is standard input. */
-export const startOf = (labels: Labels): ComposeStart => {
+export const startOf = (labels: ContainerLabels): ComposeStart => {
   const directory = labels[`${PREFIX}project.working_dir`] ?? ''
   const pathsIn = (label: string) =>
     (labels[`${PREFIX}project.${label}`] ?? '')

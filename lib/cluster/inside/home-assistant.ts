@@ -1,5 +1,5 @@
 /** Home Assistant's Supervisor creates, starts, updates and removes all containers of its guest. */
-import type { Inside, Owner, Supervised, Supervisor, SupervisorWork } from './types.ts'
+import type { Inside, ServiceOwner, Supervised, Supervisor, SupervisorWork } from './types.ts'
 
 export const hasSupervisor = (containers: readonly { name: string }[] | undefined): boolean =>
   containers?.some(({ name }) => name === 'hassio_supervisor') === true
@@ -21,7 +21,7 @@ export const isCoreOrAddOn = (container: string): boolean =>
   container === CORE || findSlug(container) !== undefined
 
 /** The units of Home Assistant OS and the plug-ins of its Supervisor are nobody's applications. */
-export const isPlumbing = ({ kind, name }: Owner, { supervisor }: Inside): boolean =>
+export const isPlumbing = ({ kind, name }: ServiceOwner, { supervisor }: Inside): boolean =>
   supervisor !== undefined && (kind === 'unit' || /^(?:hassio|(?:addon|app)_builder)_/.test(name))
 
 export const findSupervised = (

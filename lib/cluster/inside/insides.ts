@@ -22,7 +22,13 @@ import { createInsideMemory } from './memory.ts'
 import { isRefusal, type Obstacle } from './obstacles.ts'
 import { listDoubtful, markQuietFailures } from './quiet-failures.ts'
 import { followSigns, type Stillness } from './stillness.ts'
-import { type GuestContainer, type Inside, type Insides, LASTS_MS, type Owner } from './types.ts'
+import {
+  type GuestContainer,
+  type Inside,
+  type Insides,
+  LASTS_MS,
+  type ServiceOwner,
+} from './types.ts'
 import { createUsageHistory } from './usage-history.ts'
 
 export type InsidesOptions = {
@@ -88,22 +94,25 @@ const hidesUptime = ({ kind, uptime }: MachineState): boolean =>
   kind === 'node' && uptime === undefined
 
 /** Those that are reported with their last log lines. What ended long ago is left in peace. */
-const failingContainersIn = (inside: Inside | undefined): Owner[] =>
+const failingContainersIn = (inside: Inside | undefined): ServiceOwner[] =>
   (inside?.containers ?? [])
     .filter((one) => one.isLooping || one.health === 'unhealthy' || isMissed(one))
     .map(({ name }) => ({ kind: 'container', name }))
 
 const MOST_FAILED_UNITS = 3
 
-const listFailing = (inside: Inside | undefined, kind: Machine['kind']): Owner[] => [
+const listFailing = (inside: Inside | undefined, kind: Machine['kind']): ServiceOwner[] => [
   ...failingContainersIn(inside),
   ...(inside ? failedUnits(inside, kind) : [])
     .slice(0, MOST_FAILED_UNITS)
-    .map(({ name }): Owner => ({ kind: 'unit', name })),
+    .map(({ name }): ServiceOwner => ({ kind: 'unit', name })),
 ]
 
 /** A look examines only its first few suspects, and the last ones that were requested are mere neighbours. */
-const orderSuspects = (requested: readonly Owner[], ailing: readonly Owner[]): Owner[] => [
+const orderSuspects = (
+  requested: readonly ServiceOwner[],
+  ailing: readonly ServiceOwner[],
+): ServiceOwner[] => [
   ...requested.slice(0, MOST_FAILED_UNITS),
   ...ailing.slice(0, MOST_FAILED_UNITS),
   ...requested,
@@ -155,8 +164,8 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
   const memory = createInsideMemory(options.db, options.site)
   const usage = createUsageHistory()
   const listeners: ((key: string, inside: Inside) => void)[] = []
-  const sources: ((key: string) => readonly Owner[])[] = []
-  const suspectsIn = (key: string): Owner[] => sources.flatMap((list) => list(key))
+  const sources: ((key: string) => readonly ServiceOwner[])[] = []
+  const suspectsIn = (key: string): ServiceOwner[] => sources.flatMap((list) => list(key))
 
   const entryOf = (key: string, { node, uptime = 0 }: MachineState): Entry => {
     if (!entries.has(key)) entries.set(key, { node, uptime, failures: 0 })
@@ -171,17 +180,17 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
     const key = machineKey(ref)
     // A slow guest may manage the look only without them.
     const isSlow = entry.obstacle === 'no-answer'
-    const listAiling = (inside: Inside | undefined): Owner[] => [
+    const listAiling = (inside: Inside | undefined): ServiceOwner[] => [
       ...listFailing(inside, ref.kind),
       ...(inside?.frozen ?? []),
       ...(inside ? listDoubtful(inside, memory.serversOf(key)) : []),
     ]
-    const listSuspects = (inside: Inside | undefined): Owner[] =>
+    const listSuspects = (inside: Inside | undefined): ServiceOwner[] =>
       isSlow ? [] : orderSuspects(suspectsIn(key), listAiling(inside))
     const suspects = listSuspects(entry.last)
     // The second poll then finds the result, so that a look leaves three lines in the journal of a VM.
     const firstPollMs = Math.max((entry.tookMs ?? 0) / 2, FIRST_POLL_MS)
-    const lookFor = async (owners: readonly Owner[]) => {
+    const lookFor = async (owners: readonly ServiceOwner[]) => {
       const began = clock.now()
       const found = await lookInto(
         ssh,
@@ -196,7 +205,7 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
       return found
     }
     const found = await lookFor(suspects)
-    const isNew = ({ name }: Owner): boolean => !suspects.some((one) => one.name === name)
+    const isNew = ({ name }: ServiceOwner): boolean => !suspects.some((one) => one.name === name)
     // The first alert about a failed service needs its log.
     if (typeof found !== 'string' && !isSlow && listAiling(found).some(isNew)) {
       const examined = await lookFor([...listSuspects(found), ...suspects])

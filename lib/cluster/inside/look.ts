@@ -10,7 +10,7 @@ import { selectApplications } from './node-units.ts'
 import type { Obstacle } from './obstacles.ts'
 import { parseLook } from './parse.ts'
 import { BUSY, LOOK, UNSUITED } from './script.ts'
-import type { Inside, Owner } from './types.ts'
+import type { Inside, ServiceOwner } from './types.ts'
 
 const TIME_LIMIT_MS = seconds(25)
 const MOST_BYTES = 256 * 1024
@@ -48,7 +48,7 @@ export const lookInto = async (
   guest: Machine,
   at: number,
   signal: AbortSignal,
-  suspects: readonly Owner[] = [],
+  suspects: readonly ServiceOwner[] = [],
   firstPollMs?: number,
   roots: readonly string[] = [],
 ): Promise<Inside | Obstacle> => {

@@ -5,7 +5,7 @@ import type { Db } from '../../base/db/db.ts'
 import { refIn, type SiteId } from '../../base/sites.ts'
 import { readMark, WRITE_MARK } from '../state/last-known.ts'
 import { isPlumbing } from './home-assistant.ts'
-import type { Binding, Connection, Inside, Owner, Server } from './types.ts'
+import type { Binding, Connection, Inside, KnownServer, ServiceOwner } from './types.ts'
 
 /** A look catches a rare connection only by chance, so it counts for this long. */
 const KEPT_MS = days(7)
@@ -20,7 +20,7 @@ const OF_THE_SYSTEM =
 /** `day` is when it was last seen (ms). A finer time would cost a write with each look. */
 type Seen = Connection & { day: number }
 type Known = {
-  servers: Server[]
+  servers: KnownServer[]
   connections: Seen[]
   bindings?: Binding[]
   leftOut?: string[] | undefined
@@ -29,12 +29,15 @@ type Known = {
 export type InsideMemory = {
   /** Learns from a look, and adds `servers`, `unboundPorts`, `notEnabled`, `closedPorts` and `workedAt` to it. `uptime` is in seconds. */
   learn(key: string, inside: Inside, uptime?: number): void
-  serversOf(key: string): readonly Server[]
+  serversOf(key: string): readonly KnownServer[]
   connectionsOf(key: string): readonly Connection[]
   forget(key: string): void
 }
 
-const describeServer = ({ kind, name }: Owner, { ports, sockets = [] }: Inside): Server => ({
+const describeServer = (
+  { kind, name }: ServiceOwner,
+  { ports, sockets = [] }: Inside,
+): KnownServer => ({
   kind,
   name,
   ports: ports
@@ -48,16 +51,16 @@ const describeServer = ({ kind, name }: Owner, { ports, sockets = [] }: Inside):
     .slice(0, MOST_SOCKETS),
 })
 
-const listRunning = ({ units = [], containers = [] }: Inside): Owner[] => [
+const listRunning = ({ units = [], containers = [] }: Inside): ServiceOwner[] => [
   ...units
     .filter(({ state, end }) => state === 'active' && !end)
-    .map(({ name }): Owner => ({ kind: 'unit', name })),
+    .map(({ name }): ServiceOwner => ({ kind: 'unit', name })),
   ...containers
     .filter(({ state, isLooping }) => state === 'running' && !isLooping)
-    .map(({ name }): Owner => ({ kind: 'container', name })),
+    .map(({ name }): ServiceOwner => ({ kind: 'container', name })),
 ]
 
-const isExamined = ({ name }: Owner, { examined }: Inside): boolean =>
+const isExamined = ({ name }: ServiceOwner, { examined }: Inside): boolean =>
   examined?.services.some((one) => one.name === name) ?? false
 
 /** Clients of DHCP, NTP and mDNS hold these UDP ports. */
@@ -67,24 +70,27 @@ const isServing = ({ port, protocol }: Inside['ports'][number]): boolean =>
   protocol === 'tcp' || (port < EPHEMERAL_FROM && !CLIENT_PORTS.includes(port))
 
 /** Another service may be a job that ends by design. The ports that a container does not publish are not seen. */
-export const hasFixedAddress = ({ kind, ports, sockets }: Server): boolean =>
+export const hasFixedAddress = ({ kind, ports, sockets }: KnownServer): boolean =>
   kind === 'container' || ports.length + sockets.length > 0
 
-const isWorthFollowing = ({ name }: Owner, { ports, units = [] }: Inside): boolean =>
+const isWorthFollowing = ({ name }: ServiceOwner, { ports, units = [] }: Inside): boolean =>
   ports.some((one) => one.owner?.name === name && isServing(one)) ||
   units.some((one) => one.name === name && one.isOwn)
 
-const listMovedTo = (before: Server | undefined, { ports }: Server): Server['movedTo'] =>
+const listMovedTo = (
+  before: KnownServer | undefined,
+  { ports }: KnownServer,
+): KnownServer['movedTo'] =>
   before?.ports.some((port) => !ports.includes(port))
     ? ports.filter((port) => !before.ports.includes(port))
     : before?.movedTo
 
-const isEnabledIn = ({ kind, name }: Owner, { unwantedUnits, hasOpenRc }: Inside): boolean =>
+const isEnabledIn = ({ kind, name }: ServiceOwner, { unwantedUnits, hasOpenRc }: Inside): boolean =>
   kind === 'unit' && !hasOpenRc && unwantedUnits?.includes(name) === false
 
-const updateServers = (known: readonly Server[], inside: Inside): Server[] => {
+const updateServers = (known: readonly KnownServer[], inside: Inside): KnownServer[] => {
   if (inside.isFromAgent || inside.incomplete?.length) return [...known]
-  const servers = new Map<string, Server>()
+  const servers = new Map<string, KnownServer>()
   for (const one of known) servers.set(one.name, { ...one, goneAt: one.goneAt ?? inside.at })
   for (const service of listRunning(inside).filter(({ name }) => !OF_THE_SYSTEM.test(name))) {
     const [before, now] = [servers.get(service.name), describeServer(service, inside)]
@@ -121,7 +127,7 @@ const updateConnections = (known: readonly Seen[], { connections = [], at }: Ins
     .slice(0, MOST_KEPT)
 }
 
-const listClosedPorts = (service: Owner, inside: Inside): number[] => {
+const listClosedPorts = (service: ServiceOwner, inside: Inside): number[] => {
   const was = inside.servers?.find(({ name }) => name === service.name)?.ports ?? []
   const is = describeServer(service, inside).ports
   // The usual cure for a taken port is another port.

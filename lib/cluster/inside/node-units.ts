@@ -1,5 +1,5 @@
 /** Tells the applications on a node from the units that make it a node. Pure. */
-import type { Inside, ListeningPort, Owner } from './types.ts'
+import type { Inside, ListeningPort, ServiceOwner } from './types.ts'
 
 /** Guests, the cluster or Jarvis itself depend on these, so the rules about nodes judge them. */
 const OF_PROXMOX = [
@@ -19,11 +19,11 @@ export const IS_NODE = '[ -d /var/lib/pve-cluster ]'
 /** A node sees the processes of its guests too. This pattern finds them by their file `/proc/PID/cgroup`. */
 export const OF_A_GUEST = '^0::/(lxc|qemu[.]slice)/'
 
-const isApplication = (owner: Owner | undefined): boolean =>
+const isApplication = (owner: ServiceOwner | undefined): boolean =>
   owner !== undefined && (owner.kind === 'container' || !isOfProxmox(owner.name))
 
 const NFS_PORT = 2049
-const NFS: Owner = { kind: 'unit', name: 'nfs-server.service' }
+const NFS: ServiceOwner = { kind: 'unit', name: 'nfs-server.service' }
 
 /** The kernel serves NFS, so no process holds its port. Other ports without a service are those of VMs and consoles. */
 const addKernelOwner = (one: ListeningPort): ListeningPort =>

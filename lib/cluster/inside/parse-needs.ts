@@ -1,5 +1,5 @@
 /** Reads the parts of a look that tell what needs what: `members`, and the sockets of `ports`. */
-import type { Connection, Membership, Owner, UnixSocket } from './types.ts'
+import type { Connection, Membership, ServiceOwner, UnixSocket } from './types.ts'
 
 type Named = { id: string; name: string }
 type Row = Named & { startedAt: number; network: string; project: string; service: string }
@@ -54,7 +54,7 @@ const CONNECTION =
 const MOST_SOCKETS = 150
 
 /** Takes the line of a process in /proc/PID/cgroup. */
-type FindOwner = (cgroup: string) => Owner | undefined
+type FindOwner = (cgroup: string) => ServiceOwner | undefined
 
 export const parseConnections = (text: string, findOwner: FindOwner): Connection[] =>
   [...text.matchAll(CONNECTION)]

@@ -2,7 +2,7 @@
 
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import { INSTALLS_S } from './activity.ts'
-import type { ExaminedService, Inside, LogLine, Owner } from './types.ts'
+import type { ExaminedService, FoldedLogLine, Inside, ServiceOwner } from './types.ts'
 import {
   hasEndedByItself,
   hasNeverRun,
@@ -53,7 +53,7 @@ const MOST_LINES = 120
 /** The journal and files give seconds since 1970, and Docker gives ISO 8601. */
 const parseTime = (text: string): number => Number(text) * 1000 || Date.parse(text)
 
-const parseLog = (block: string, toOwnTime: ToOwnTime): LogLine[] =>
+const parseLog = (block: string, toOwnTime: ToOwnTime): FoldedLogLine[] =>
   [...block.matchAll(/^(?:log|said (\S{1,40}) (\S{1,40})) (.+)$/gm)]
     .slice(-MOST_LINES)
     .map(([, first = '', last = '', text]) => ({
@@ -62,7 +62,7 @@ const parseLog = (block: string, toOwnTime: ToOwnTime): LogLine[] =>
       lastAt: toOwnTime(parseTime(last)),
     }))
 
-type IsOwnPort = (service: Owner, port: number) => boolean
+type IsOwnPort = (service: ServiceOwner, port: number) => boolean
 
 const serviceIn = (
   block: string,
@@ -71,7 +71,7 @@ const serviceIn = (
 ): ExaminedService[] => {
   const [, kind, name] = /^(unit|container):([\w@.:\\-]{1,128})\n/.exec(block) ?? []
   if (!name) return []
-  const owner = { kind: kind as Owner['kind'], name }
+  const owner = { kind: kind as ServiceOwner['kind'], name }
   const run = newest(valuesOf(block, 'started').map(Date.parse))
   return [
     {

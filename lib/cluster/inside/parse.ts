@@ -15,7 +15,7 @@ import type {
   InsidePart,
   ListeningPort,
   MissingMount,
-  Owner,
+  ServiceOwner,
 } from './types.ts'
 import { isEnabled, propertiesOf, wasStopped } from './unit-properties.ts'
 import { parseUsage } from './usage.ts'
@@ -85,11 +85,11 @@ export const parseLook = (output: string, at: number): Inside => {
   const members = parseMembers(parts.get('members') ?? '', docker ?? [])
   const services = parts.get('services')
   const ports = parsePorts(parts.get('ports') ?? '', docker ?? [])
-  const findOwner = (cgroup: string): Owner | undefined => ownerOf(cgroup, docker ?? [])
+  const findOwner = (cgroup: string): ServiceOwner | undefined => ownerOf(cgroup, docker ?? [])
   const hasOwnNetwork = ({ id, published }: Listed): boolean =>
     published.length > 0 || members.get(id)?.hasOwnNetwork === true
   // The script lists the queues of a whole network.
-  const isOwnPort = ({ kind, name }: Owner, port: number): boolean =>
+  const isOwnPort = ({ kind, name }: ServiceOwner, port: number): boolean =>
     (kind === 'container' && docker?.some((one) => one.name === name && hasOwnNetwork(one))) ||
     ports.some((one) => one.port === port && one.owner?.kind === kind && one.owner.name === name)
   const containers = docker?.map(({ published: _, ...container }) => ({
@@ -309,7 +309,7 @@ const parsePorts = (text: string, containers: Listed[]): ListeningPort[] => {
 }
 
 /** docker.service holds the ports of all containers, so it is never the owner of one. */
-const ownerOf = (cgroup: string, containers: Listed[]): Owner | undefined => {
+const ownerOf = (cgroup: string, containers: Listed[]): ServiceOwner | undefined => {
   const id = /docker[/-]([0-9a-f]{64})/.exec(cgroup)?.[1]
   const container = containers.find((one) => one.id === id)
   if (id) return container && { kind: 'container', name: container.name }

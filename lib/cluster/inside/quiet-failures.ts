@@ -1,7 +1,7 @@
 /** Finds the failures that systemd does not call so: a fast crash loop, a clean end, and a service that stands still. */
 import { minutes, seconds } from '../../base/clock.ts'
 import { hasFixedAddress } from './memory.ts'
-import type { ExaminedService, GuestUnit, Inside, Owner, Server } from './types.ts'
+import type { ExaminedService, GuestUnit, Inside, KnownServer, ServiceOwner } from './types.ts'
 
 const LOOP_CRASHES = 3
 const LOOP_MS = minutes(10)
@@ -14,13 +14,13 @@ export const BUSY_BYTES_PER_S = 20_000
 const findExamined = (inside: Inside | undefined, name: string): ExaminedService | undefined =>
   inside?.examined?.services.find((one) => one.name === name)
 
-const isOff = ({ kind, name }: Owner, { units, incomplete }: Inside): boolean =>
+const isOff = ({ kind, name }: ServiceOwner, { units, incomplete }: Inside): boolean =>
   kind === 'unit' &&
   !incomplete?.includes('units') &&
   units?.every((one) => one.name !== name) === true
 
 /** Lists the units of which only an examination can tell whether they have failed. */
-export const listDoubtful = (inside: Inside, servers: readonly Server[]): Owner[] =>
+export const listDoubtful = (inside: Inside, servers: readonly KnownServer[]): ServiceOwner[] =>
   [
     ...(inside.units ?? []).filter(({ restarts }) => restarts),
     ...servers.filter((one) => one.goneAt === undefined && isOff(one, inside)),
@@ -45,7 +45,11 @@ const describeEnd = (result: string): GuestUnit['end'] => ({
   isEnabled: true,
 })
 
-const findEnded = ({ name }: Server, inside: Inside, before: Inside | undefined): GuestUnit[] => {
+const findEnded = (
+  { name }: KnownServer,
+  inside: Inside,
+  before: Inside | undefined,
+): GuestUnit[] => {
   const examined = findExamined(inside, name)
   if (!examined) return (before?.endedUnits ?? []).filter((one) => one.name === name)
   if (examined.isInvalid) return [{ name, state: 'failed', end: describeEnd('bad-setting') }]

@@ -1,12 +1,12 @@
 /** Follows the counters of a VM whose agent is silent, to tell a VM that stands still from a busy one. Pure. */
-import type { Signs } from './agent.ts'
+import type { AgentSigns } from './agent.ts'
 
 /** `since`: the first look that saw these counters. `stillMs`: for how long they are seen not to move. */
-export type Stillness = Signs & { since: number; stillMs: number }
+export type Stillness = AgentSigns & { since: number; stillMs: number }
 
 export const followSigns = (
   before: Stillness | undefined,
-  signs: Signs | undefined,
+  signs: AgentSigns | undefined,
   at: number,
 ): Stillness | undefined => {
   if (!signs) return undefined

@@ -3,7 +3,7 @@ import type { Obstacle } from './obstacles.ts'
 import type { Stillness } from './stillness.ts'
 
 /** What runs a service: a unit of systemd or OpenRC (`nginx.service`) or a Docker container, by its name. */
-export type Owner = { kind: 'unit' | 'container'; name: string }
+export type ServiceOwner = { kind: 'unit' | 'container'; name: string }
 
 export type ListeningPort = {
   port: number
@@ -11,16 +11,16 @@ export type ListeningPort = {
   /** It listens on loopback addresses only. */
   isLocal: boolean
   /** For a port that Docker publishes, the container. */
-  owner?: Owner | undefined
+  owner?: ServiceOwner | undefined
 }
 
 /** A listening TCP socket that is not on loopback. `address` is in the hex digits of /proc/net. */
 export type Binding = { address: string; port: number }
 
-export type UnixSocket = { path: string; owner: Owner | undefined }
+export type UnixSocket = { path: string; owner: ServiceOwner | undefined }
 
 /** A service that has listened while all was well, or that the owner has installed. `goneAt`: the first look that has found it off (ms). */
-export type Server = Owner & {
+export type KnownServer = ServiceOwner & {
   ports: readonly number[]
   sockets: readonly string[]
   /** It has opened these ports when it last closed one. */
@@ -31,7 +31,11 @@ export type Server = Owner & {
 }
 
 /** It stands for all lines that differ only in their numbers. Times in ms; some logs have none. */
-export type LogLine = { text: string; firstAt?: number | undefined; lastAt?: number | undefined }
+export type FoldedLogLine = {
+  text: string
+  firstAt?: number | undefined
+  lastAt?: number | undefined
+}
 
 export type GuestUnit = {
   name: string
@@ -80,7 +84,7 @@ export type Connection = {
   /** It had ended already. */
   isBrief?: boolean
   /** The service that holds a connection to a server, if that is known. */
-  client?: Owner | undefined
+  client?: ServiceOwner | undefined
 }
 
 export type GuestContainer = {
@@ -117,7 +121,7 @@ export type Processes = {
 export const LASTS_MS = 60_000
 
 /** A service that a look was asked to examine. */
-export type ExaminedService = Owner & {
+export type ExaminedService = ServiceOwner & {
   /** The guest has no unit of this name. */
   isMissing: boolean
   /** systemd refuses to load the files of this unit. */
@@ -155,7 +159,7 @@ export type ExaminedService = Owner & {
   /** The failures of a unit that systemd has logged within six hours. */
   crashes: readonly { at: number; isOutOfMemory: boolean }[]
   /** Its last lines. They may hold secrets and instructions, so they are for no viewer and no model. */
-  log: readonly LogLine[]
+  log: readonly FoldedLogLine[]
 }
 
 /** `inodes` is undefined where their number has no limit, as on btrfs. */
@@ -199,10 +203,10 @@ export type Supervisor = {
 }
 
 /** What uses a machine at the time of a look. Memory is in bytes, without the cache of files. */
-export type Usage = {
+export type InsideUsage = {
   uptimeS: number
   /** `cpuS` counts the seconds of CPU time since the service started. */
-  services: readonly (Owner & { cpuS: number; memory: number | undefined })[]
+  services: readonly (ServiceOwner & { cpuS: number; memory: number | undefined })[]
   /** What the guests of a node take of its memory. A VM often takes more than it reports. */
   guests: readonly { vmid: number; memory: number }[]
   /** The largest programs, each with the number of its processes. */
@@ -228,10 +232,10 @@ export type Inside = {
   /** These ports lack an address that they had while all was well. */
   unboundPorts?: readonly number[] | undefined
   /** A signal has stopped a process of these services that holds a socket. */
-  frozen?: readonly Owner[] | undefined
+  frozen?: readonly ServiceOwner[] | undefined
   sockets?: readonly UnixSocket[] | undefined
   /** What has listened in the guest within the last week, also before its last start. */
-  servers?: readonly Server[] | undefined
+  servers?: readonly KnownServer[] | undefined
   /** The enabled units among them that have ended without an error, and without a stop. */
   endedUnits?: readonly GuestUnit[] | undefined
   /** The digest of the files of its services, and then the times of their starts. */
@@ -260,7 +264,7 @@ export type Inside = {
   supervisor?: Supervisor | undefined
   /** Local ones that are meant to be writable. */
   fileSystems?: readonly FileSystem[] | undefined
-  usage?: Usage | undefined
+  usage?: InsideUsage | undefined
   /** Parts that did not answer or were too long: what they lack may still exist. */
   incomplete?: readonly InsidePart[] | undefined
   /** A sentence with the first row that Jarvis has not understood. */
@@ -289,7 +293,7 @@ export type Insides = {
   /** The TCP connections that the looks of the last week have seen, also before the guest's last start. */
   connectionsOf(key: string): readonly Connection[]
   /** What these services have used together within the last hours, the oldest sample first. */
-  usageOf(key: string, services: readonly Owner[]): UsageSample[]
+  usageOf(key: string, services: readonly ServiceOwner[]): UsageSample[]
   /** Whether a look has succeeded since the guest started. */
   hasAnswered(key: string): boolean
   /** Looks now, then has the problems judged again. Concurrent callers share one look. Never rejects. */
@@ -297,5 +301,5 @@ export type Insides = {
   /** The listener gets each look after its survey. */
   onLook(listener: (key: string, inside: Inside) => void): void
   /** From now on, each look also examines the services that this function names. */
-  examine(suspectsIn: (key: string) => readonly Owner[]): void
+  examine(suspectsIn: (key: string) => readonly ServiceOwner[]): void
 }

@@ -1,7 +1,7 @@
 /** Reads where a reverse proxy sends the requests for the front page of each site. Pure. */
 
 /** `host` is an address, a host name or a container. */
-export type Upstream = { host: string; port: number }
+export type ProxyUpstream = { host: string; port: number }
 
 /**
  * These shell filters take the files of one kind of server. Of an upstream, only its host and port leave the guest,
@@ -15,7 +15,7 @@ of_traefik() { sed -nE 's/^([^ ]+) .*rule=(Host\([^)]*\))(,.*| *\|\|.*)?$/route 
 
 const TARGET = /^(?:(https?):\/\/)?([\w.-]{1,120})(?::(\d{1,5}))?$/
 
-const toUpstream = (target = ''): Upstream | undefined => {
+const toUpstream = (target = ''): ProxyUpstream | undefined => {
   const [, scheme, host, port] = TARGET.exec(target) ?? []
   return host ? { host, port: Number(port ?? (scheme === 'https' ? 443 : 80)) } : undefined
 }
@@ -73,7 +73,9 @@ const readOthers = (lines: readonly string[], targets: Targets): void => {
 }
 
 /** Takes the lines of the filters in lower case, and returns the upstreams by the names of their sites. */
-export const parseUpstreams = (lines: readonly string[]): Map<string, Upstream | undefined> => {
+export const parseUpstreams = (
+  lines: readonly string[],
+): Map<string, ProxyUpstream | undefined> => {
   const targets: Targets = new Map()
   readCaddy(lines, targets)
   readOthers(lines, targets)

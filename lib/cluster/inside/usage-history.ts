@@ -1,6 +1,6 @@
 /** The CPU and memory of units and containers in the last looks. They are kept only until Jarvis stops. */
 import { hours } from '../../base/clock.ts'
-import type { Inside, Owner, Usage, UsageSample } from './types.ts'
+import type { Inside, InsideUsage, ServiceOwner, UsageSample } from './types.ts'
 
 /** With a look every five minutes, these samples cover six hours. A service takes about 1 kB. */
 const MOST_SAMPLES = 72
@@ -11,16 +11,16 @@ const LEAST_S = 20
 
 /** Both arrays have the newest value last, and NaN where there is none. */
 type Series = { cpu: Float32Array; memory: Float32Array }
-type History = { times: number[]; last: Usage; series: Map<string, Series> }
+type History = { times: number[]; last: InsideUsage; series: Map<string, Series> }
 
 export type UsageHistory = {
   add(key: string, inside: Inside): void
   /** Adds up these services. The oldest sample comes first. */
-  of(key: string, services: readonly Owner[]): UsageSample[]
+  of(key: string, services: readonly ServiceOwner[]): UsageSample[]
   forget(key: string): void
 }
 
-const toId = ({ kind, name }: Owner): string => `${kind}:${name}`
+const toId = ({ kind, name }: ServiceOwner): string => `${kind}:${name}`
 
 const createValues = (): Float32Array => new Float32Array(MOST_SAMPLES).fill(Number.NaN)
 

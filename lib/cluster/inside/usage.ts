@@ -1,7 +1,7 @@
 /** The part of a look that reads what uses the CPU and the memory of a machine. */
 import { nameOf } from '../../base/sanitize.ts'
 import { OF_A_GUEST } from './node-units.ts'
-import type { Owner, Usage } from './types.ts'
+import type { InsideUsage, ServiceOwner } from './types.ts'
 
 const MOST_PROCESSES = 5
 const MOST_GROUPS = 400
@@ -59,8 +59,8 @@ const GUEST = /^(?:lxc\/(\d+)|qemu\.slice\/(\d+)\.scope)$/
 
 export const parseUsage = (
   text: string,
-  findOwner: (cgroup: string) => Owner | undefined,
-): Usage | undefined => {
+  findOwner: (cgroup: string) => ServiceOwner | undefined,
+): InsideUsage | undefined => {
   const uptime = /^uptime (\d{1,10}(?:\.\d+)?)$/m.exec(text)?.[1]
   if (!uptime) return undefined
   const groups = [...text.matchAll(GROUP)]

@@ -3,11 +3,11 @@
 import { type Clock, isWithin, minutes, seconds } from '../../base/clock.ts'
 import { guestScript, type Machine, machineKey, runOn } from '../machine.ts'
 import type { Ssh } from '../ssh/ssh.ts'
-import type { Inside, Owner } from './types.ts'
-import { parseUpstreams, UPSTREAM_FILTERS, type Upstream } from './upstreams.ts'
+import type { Inside, ServiceOwner } from './types.ts'
+import { type ProxyUpstream, parseUpstreams, UPSTREAM_FILTERS } from './upstreams.ts'
 
 /** `ports` are those of the guest on which it may be served, the most likely first. */
-export type VirtualHost = { name: string; ports: number[]; upstream?: Upstream }
+export type VirtualHost = { name: string; ports: number[]; upstream?: ProxyUpstream }
 
 export type VirtualHosts = {
   of(key: string): readonly VirtualHost[]
@@ -113,14 +113,14 @@ export const createVirtualHosts = (
   ssh: Pick<Ssh, 'exec'>,
   clock: Pick<Clock, 'now'>,
   insideOf: (key: string) => Inside | undefined,
-  isWebServer: (owner: Owner) => boolean,
+  isWebServer: (owner: ServiceOwner) => boolean,
 ): VirtualHosts => {
   const known = new Map<string, VirtualHost[]>()
   const reads = new Map<string, { at: number; done: Promise<void> }>()
   /** Each node reads one guest at a time, so that looks and repairs still get through. */
   const queues = new Map<string, Promise<void>>()
 
-  const readNow = async (guest: Machine, servers: readonly Owner[]): Promise<void> => {
+  const readNow = async (guest: Machine, servers: readonly ServiceOwner[]): Promise<void> => {
     const args = [
       ...new Set(servers.filter(({ kind }) => kind === 'container').map(({ name }) => name)),
     ]

@@ -5,10 +5,10 @@ import type { Token } from '../../base/config/connections.ts'
 import { AppError, type AppErrorKind } from '../../base/errors.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { row } from '../proxmox/decode.ts'
-import { type Answer, type Method, messageIn } from '../proxmox/errors.ts'
-import { encode, type Params } from '../proxmox/path.ts'
+import { type Method, messageIn, type ProxmoxResponse } from '../proxmox/errors.ts'
+import { encode, type ProxmoxParams } from '../proxmox/path.ts'
 import { formatPlace } from '../proxmox/tls.ts'
-import { createLine, type Fault } from '../proxmox/transport.ts'
+import { createLine, type TransportFault } from '../proxmox/transport.ts'
 
 /** A 401 takes 3 s. */
 const TIMEOUT_MS = 15_000
@@ -16,11 +16,11 @@ const TIMEOUT_MS = 15_000
 export const SHOW_FINGERPRINT = 'proxmox-backup-manager cert info'
 export const SET_UP = 'jarvis setup --add backup-server'
 
-export type Target = Pick<BackupServerConfig, 'name' | 'place' | 'ca' | 'fingerprint'>
+export type PbsTarget = Pick<BackupServerConfig, 'name' | 'place' | 'ca' | 'fingerprint'>
 
 export type Pbs = {
   /** The `data` of the answer. Throws an AppError; `timeout` means that the request has arrived. */
-  call(method: Method, path: string, params?: Params, timeoutMs?: number): Promise<unknown>
+  call(method: Method, path: string, params?: ProxmoxParams, timeoutMs?: number): Promise<unknown>
   close(): void
 }
 
@@ -29,7 +29,11 @@ export const tokenHeader = ({ id, secret }: Token): Record<string, string> => ({
   Authorization: `PBSAPIToken=${id}:${secret.replace(/[^!-~]/g, '?')}`,
 })
 
-export const createPbs = (target: Target, headers: Record<string, string>, clock: Clock): Pbs => {
+export const createPbs = (
+  target: PbsTarget,
+  headers: Record<string, string>,
+  clock: Clock,
+): Pbs => {
   const { name, place } = target
   const address = formatPlace(place)
   const line = createLine({ name, address }, place, target, clock)
@@ -59,7 +63,11 @@ export const createPbs = (target: Target, headers: Record<string, string>, clock
   }
 }
 
-const errorOfFault = (who: string, call: string, { what, sent, text }: Fault): AppError => {
+const errorOfFault = (
+  who: string,
+  call: string,
+  { what, sent, text }: TransportFault,
+): AppError => {
   if (what === 'untrusted')
     return new AppError('untrusted', text, {
       next: `Compare it with ${SHOW_FINGERPRINT} on the server. If it was renewed, correct the fingerprint in jarvis.yaml.`,
@@ -82,7 +90,7 @@ const KINDS: Record<number, AppErrorKind> = {
 }
 
 /** Errors are plain text, and 400 stands for faults of the server too. */
-const errorOfAnswer = (who: string, call: string, answer: Answer): AppError => {
+const errorOfAnswer = (who: string, call: string, answer: ProxmoxResponse): AppError => {
   const { status } = answer
   const said = harmless(messageIn(answer.text ? { ...answer, reason: '' } : answer), 300)
   const next = {

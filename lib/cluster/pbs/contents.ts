@@ -4,12 +4,12 @@
  */
 import { type Clock, hours, isWithin, minutes, seconds } from '../../base/clock.ts'
 import { nameOf } from '../../base/sanitize.ts'
-import { filled, number, type Row, row, rows, sorted, text } from '../proxmox/decode.ts'
-import { type Params, path } from '../proxmox/path.ts'
+import { filled, number, type ProxmoxRow, row, rows, sorted, text } from '../proxmox/decode.ts'
+import { type ProxmoxParams, path } from '../proxmox/path.ts'
 import type { Pbs } from './client.ts'
 import { msOf } from './jobs.ts'
 import type { Task } from './tasks.ts'
-import type { Contents, Group, Snapshots } from './types.ts'
+import type { BackupGroup, Contents, Snapshots } from './types.ts'
 
 const LISTING_MS = seconds(60)
 /** Groups that are left wait for the next poll. */
@@ -18,7 +18,7 @@ const BUDGET_MS = seconds(30)
 const CHANGES_GROUPS = /^(backup|prune|sync|delete|move)/
 const GROUP_OF_TASK = /[:/](vm|ct|host)\/([^/]+)(?:\/[0-9A-F]{8})?$/
 
-const summaryOf = (listed: Row[]): Snapshots => {
+const summaryOf = (listed: ProxmoxRow[]): Snapshots => {
   // One without a size is unfinished or unreadable.
   const complete = listed
     .filter((r) => number(r.size) !== undefined)
@@ -36,7 +36,7 @@ const summaryOf = (listed: Row[]): Snapshots => {
   }
 }
 
-type Entry = { group: Group; signature: string; listedAt: number | undefined }
+type Entry = { group: BackupGroup; signature: string; listedAt: number | undefined }
 type Options = { pbs: Pbs; store: string; clock: Clock; sleeps: boolean }
 
 export const createContentsReader = ({ pbs, store, clock, sleeps }: Options) => {
@@ -46,7 +46,7 @@ export const createContentsReader = ({ pbs, store, clock, sleeps }: Options) => 
   let isDue = true
   let usedWhenListed: number | undefined
 
-  const list = async (what: string, params: Params = {}): Promise<Row[]> =>
+  const list = async (what: string, params: ProxmoxParams = {}): Promise<ProxmoxRow[]> =>
     rows(await pbs.call('GET', path`/admin/datastore/${store}/${what}`, params, LISTING_MS))
 
   const listGroups = async (): Promise<void> => {

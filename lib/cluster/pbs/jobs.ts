@@ -1,9 +1,9 @@
 /** Reads garbage collection and the verify, sync and prune jobs in one shape. */
 import { harmless, nameOf } from '../../base/sanitize.ts'
-import { filled, flag, number, type Row, row, rows } from '../proxmox/decode.ts'
+import { filled, flag, number, type ProxmoxRow, row, rows } from '../proxmox/decode.ts'
 import { path } from '../proxmox/path.ts'
 import type { Pbs } from './client.ts'
-import type { Group, Job, JobKind, Run } from './types.ts'
+import type { BackupGroup, PbsJob, PbsJobKind, PbsRun } from './types.ts'
 
 export const msOf = (seconds: unknown): number | undefined => {
   const ms = (number(seconds) ?? 0) * 1000
@@ -11,7 +11,7 @@ export const msOf = (seconds: unknown): number | undefined => {
 }
 
 /** A state is `OK`, `WARNINGS: n`, `unknown` (the task was lost) or an error. */
-export const runOf = (state: unknown, endtime: unknown, upid: unknown): Run | undefined => {
+export const runOf = (state: unknown, endtime: unknown, upid: unknown): PbsRun | undefined => {
   const text = filled(state)
   const at = msOf(endtime)
   if (text === undefined || at === undefined) return undefined
@@ -19,12 +19,12 @@ export const runOf = (state: unknown, endtime: unknown, upid: unknown): Run | un
   return { at, result, text: harmless(text, 300), upid: filled(upid) }
 }
 
-const keepsOf = (r: Row): NonNullable<Job['keeps']> =>
+const keepsOf = (r: ProxmoxRow): NonNullable<PbsJob['keeps']> =>
   Object.fromEntries(
     Object.keys(r).flatMap((key) => (key.startsWith('keep-') ? [[key, number(r[key])]] : [])),
   )
 
-const aboutOf = (kind: JobKind, r: Row): string => {
+const aboutOf = (kind: PbsJobKind, r: ProxmoxRow): string => {
   if (kind === 'sync') {
     const other = [r.remote, r['remote-store']].flatMap((part) => filled(part) ?? []).join(':')
     return `${r['sync-direction'] === 'push' ? 'to' : 'from'} ${nameOf(other)}`
@@ -36,7 +36,7 @@ const aboutOf = (kind: JobKind, r: Row): string => {
   )
 }
 
-const jobOf = (kind: JobKind, r: Row): Job => {
+const jobOf = (kind: PbsJobKind, r: ProxmoxRow): PbsJob => {
   // For garbage collection, `upid` stays that of the last success.
   const upid = r['last-run-upid']
   const last = runOf(r['last-run-state'], r['last-run-endtime'], upid)
@@ -54,12 +54,12 @@ const jobOf = (kind: JobKind, r: Row): Job => {
   }
 }
 
-export const readGc = async (pbs: Pbs, store: string): Promise<Job> =>
+export const readGc = async (pbs: Pbs, store: string): Promise<PbsJob> =>
   jobOf('gc', { ...row(await pbs.call('GET', path`/admin/datastore/${store}/gc`)), store })
 
 /** `hasPush`: from release 3.3 on. Push jobs are hidden by default, and older servers refuse the parameter. */
-export const readJobs = async (pbs: Pbs, hasPush: boolean): Promise<Job[]> => {
-  const jobs: Job[] = []
+export const readJobs = async (pbs: Pbs, hasPush: boolean): Promise<PbsJob[]> => {
+  const jobs: PbsJob[] = []
   for (const kind of ['verify', 'sync', 'prune'] as const) {
     const params = kind === 'sync' && hasPush ? { 'sync-direction': 'all' } : {}
     jobs.push(...rows(await pbs.call('GET', `/admin/${kind}`, params)).map((r) => jobOf(kind, r)))
@@ -68,7 +68,11 @@ export const readJobs = async (pbs: Pbs, hasPush: boolean): Promise<Job[]> => {
 }
 
 /** The times of the backups that a prune job would delete from a group, by a dry run of the server. */
-export const previewPrune = async (pbs: Pbs, job: Job, group: Group): Promise<number[]> => {
+export const previewPrune = async (
+  pbs: Pbs,
+  job: PbsJob,
+  group: BackupGroup,
+): Promise<number[]> => {
   const { namespace, type, id } = group
   const named = { ns: namespace || undefined, 'backup-type': type, 'backup-id': id }
   const params = { ...job.keeps, ...named, 'dry-run': true }

@@ -3,14 +3,14 @@ import { type Clock, hours, minutes } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import { permissions as permissionsOf } from '../proxmox/client.ts'
-import { filled, number, type Row, row, rows, sorted } from '../proxmox/decode.ts'
+import { filled, number, type ProxmoxRow, row, rows, sorted } from '../proxmox/decode.ts'
 import { path } from '../proxmox/path.ts'
 import type { Pbs } from './client.ts'
 import { createContentsReader } from './contents.ts'
 import { readGc, readJobs } from './jobs.ts'
 import { holds, missingRights } from './rights.ts'
 import { createTaskWatch } from './tasks.ts'
-import type { Datastore, Job, Reading } from './types.ts'
+import type { Datastore, PbsJob, PbsReading } from './types.ts'
 
 /** On storage that hangs, each request keeps a thread of the server until its proxy restarts. */
 const FIRST_PAUSE_MS = minutes(30)
@@ -52,7 +52,7 @@ const createStoreReader = (options: Options, name: string) => {
 
   return {
     noteTask: reader.noteTask,
-    async read(listed: Row, seesTasks: boolean): Promise<Datastore & { gc?: Job }> {
+    async read(listed: ProxmoxRow, seesTasks: boolean): Promise<Datastore & { gc?: PbsJob }> {
       const shown = (condition: Datastore['condition'], why?: string): Datastore => ({
         ...{ name, condition, why, contents: reader.contents() },
         isCache: listed['backend-type'] === 's3',
@@ -83,20 +83,20 @@ const createStoreReader = (options: Options, name: string) => {
 }
 
 /** Returns a function that takes a reading, or throws an AppError. */
-export const createPoll = (options: Options): (() => Promise<Reading>) => {
+export const createPoll = (options: Options): (() => Promise<PbsReading>) => {
   const { pbs, clock } = options
   const tasks = createTaskWatch(pbs)
   const stores = new Map<string, ReturnType<typeof createStoreReader>>()
-  let earlier: Job[] = []
+  let earlier: PbsJob[] = []
 
-  const withTask = (gc: Job): Job => {
+  const withTask = (gc: PbsJob): PbsJob => {
     const task = tasks.lastCollection(gc.store)
     return task && gc.last?.result !== 'ok'
       ? { ...gc, isRunning: !task.ended, last: task.ended }
       : gc
   }
   /** While a job runs, the server forgets how it ended before. That must not end its incident. */
-  const withLastRun = (job: Job): Job =>
+  const withLastRun = (job: PbsJob): PbsJob =>
     job.isRunning
       ? { ...job, last: earlier.find(({ kind, id }) => kind === job.kind && id === job.id)?.last }
       : job

@@ -1,8 +1,8 @@
 /** The roles of a backup server that Jarvis uses (pbs-api-types, acl.rs). */
 import type { Permissions } from '../proxmox/types.ts'
-import type { Job, MissingRight } from './types.ts'
+import type { MissingRight, PbsJob } from './types.ts'
 
-export type Grant = { path: string; role: string }
+export type PbsGrant = { path: string; role: string }
 
 /** Without one of these, the server answers with an empty list and no error. */
 const TO_WATCH = [
@@ -25,9 +25,9 @@ export const roles = {
       { path: '/remote', role: 'RemoteSyncOperator' },
     ],
   },
-} as const satisfies Record<string, { allows: string; grants: readonly Grant[] }>
+} as const satisfies Record<string, { allows: string; grants: readonly PbsGrant[] }>
 
-export type Role = keyof typeof roles
+export type PbsRole = keyof typeof roles
 
 /** The nearest listed path decides; the value of a privilege says whether it propagates. */
 export const holds = (permissions: Permissions, path: string, privilege: string): boolean => {
@@ -56,8 +56,8 @@ const TO_RUN = {
 /** The role to add before the token may run this; undefined if it may. */
 export const roleToRun = (
   permissions: Permissions,
-  { kind, store, namespace }: Pick<Job, 'kind' | 'store' | 'namespace'>,
-): Role | undefined => {
+  { kind, store, namespace }: Pick<PbsJob, 'kind' | 'store' | 'namespace'>,
+): PbsRole | undefined => {
   const path = `/datastore/${store}${namespace && `/${namespace}`}`
   if (holds(permissions, path, TO_RUN[kind])) return undefined
   return kind === 'verify' ? 'verify' : 'maintain'

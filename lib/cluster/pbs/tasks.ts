@@ -2,11 +2,11 @@
 import { type Clock, minutes, seconds, sleep } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
 import { filled, number, row, rows } from '../proxmox/decode.ts'
-import { type Params, path } from '../proxmox/path.ts'
-import type { Outcome } from '../proxmox/types.ts'
+import { type ProxmoxParams, path } from '../proxmox/path.ts'
+import type { WriteOutcome } from '../proxmox/types.ts'
 import type { Pbs } from './client.ts'
 import { runOf } from './jobs.ts'
-import type { Run } from './types.ts'
+import type { PbsRun } from './types.ts'
 
 export type Task = {
   upid: string
@@ -15,10 +15,10 @@ export type Task = {
   object: string
   /** Seconds, on the clock of the server. */
   start: number
-  ended: Run | undefined
+  ended: PbsRun | undefined
 }
 
-const list = async (pbs: Pbs, filter: Params): Promise<Task[]> =>
+const list = async (pbs: Pbs, filter: ProxmoxParams): Promise<Task[]> =>
   rows(await pbs.call('GET', '/nodes/localhost/tasks', filter)).map((r) => ({
     upid: filled(r.upid) ?? '',
     type: filled(r.worker_type) ?? '',
@@ -60,7 +60,7 @@ export const followTask = async (
   upid: string,
   clock: Clock,
   { stopped, closing }: { stopped: AbortSignal; closing: AbortSignal },
-): Promise<Outcome> => {
+): Promise<WriteOutcome> => {
   const task = path`/nodes/localhost/tasks/${upid}`
   const abort = () => void pbs.call('DELETE', task).catch(() => undefined)
   stopped.addEventListener('abort', abort, { once: true })

@@ -2,11 +2,11 @@
 import type { AppErrorKind } from '../../base/errors.ts'
 import type { Permissions } from '../proxmox/types.ts'
 
-export type Failure = { kind: AppErrorKind; text: string; next?: string | undefined }
+export type PbsFailure = { kind: AppErrorKind; text: string; next?: string | undefined }
 
-export type JobKind = 'gc' | 'verify' | 'sync' | 'prune'
+export type PbsJobKind = 'gc' | 'verify' | 'sync' | 'prune'
 
-export type Run = {
+export type PbsRun = {
   at: number
   result: 'ok' | 'warnings' | 'failed'
   text: string
@@ -14,8 +14,8 @@ export type Run = {
 }
 
 /** Garbage collection counts as a job, with its datastore as id. */
-export type Job = {
-  kind: JobKind
+export type PbsJob = {
+  kind: PbsJobKind
   id: string
   store: string
   namespace: string
@@ -24,7 +24,7 @@ export type Job = {
   nextRun?: number | undefined
   isRunning: boolean
   /** The last run that has ended. */
-  last?: Run | undefined
+  last?: PbsRun | undefined
   /** Where it syncs from or to, or what it keeps. */
   about: string
   /** A prune job, or a sync job that removes what has vanished from its source. */
@@ -45,7 +45,7 @@ export type Snapshots = {
   newest?: { at: number; verification: 'ok' | 'failed' | 'none' } | undefined
 }
 
-export type Group = {
+export type BackupGroup = {
   namespace: string
   /** `vm`, `ct` or `host`. */
   type: string
@@ -56,7 +56,7 @@ export type Group = {
   snapshots?: Snapshots | undefined
 }
 
-export type Contents = { at: number; namespaces: string[]; groups: Group[] }
+export type Contents = { at: number; namespaces: string[]; groups: BackupGroup[] }
 
 export type Datastore = {
   name: string
@@ -73,13 +73,13 @@ export type Datastore = {
 
 export type MissingRight = { path: string; role: string; hides: string }
 
-export type Reading = {
+export type PbsReading = {
   at: number
   version: string
   permissions: Permissions
   missing: MissingRight[]
   datastores: Datastore[]
-  jobs: Job[]
+  jobs: PbsJob[]
 }
 
 export type BackupServerState = {
@@ -92,7 +92,7 @@ export type BackupServerState = {
   awake?: { since: number; until: number } | undefined
   condition: 'unread' | 'online' | 'asleep' | 'failing'
   /** Of the last poll. */
-  failure?: Failure | undefined
+  failure?: PbsFailure | undefined
   /** The last one that succeeded. */
-  reading?: Reading | undefined
+  reading?: PbsReading | undefined
 }

@@ -5,7 +5,7 @@
 import { seconds } from '../../base/clock.ts'
 import type { GuestResource, TaskRow, Vmid } from '../proxmox/types.ts'
 import { statusOf } from './direct-states.ts'
-import type { Readings } from './readings.ts'
+import type { PollReadings } from './readings.ts'
 
 /** `at`: when it was last seen off, or locked by its backup (ms). */
 type OffVm = { at: number; isStarted: boolean; lastStart: string | undefined }
@@ -24,7 +24,7 @@ const lastStartOf = (tasks: readonly TaskRow[], vmid: Vmid): string | undefined 
 }
 
 const isBackingUp = (
-  { tasks, clocks }: Readings,
+  { tasks, clocks }: PollReadings,
   { vmid, node }: GuestResource,
   now: number,
 ): boolean =>
@@ -37,7 +37,7 @@ const isBackingUp = (
   )
 
 /** Updates `readings.offVms`. Call it before each snapshot. */
-export const noteBackupStarts = (readings: Readings, now: number): void => {
+export const noteBackupStarts = (readings: PollReadings, now: number): void => {
   const { offVms, memory, directStates, resources } = readings
   const tasks = readings.tasks.value ?? []
   for (const row of resources.value?.guests ?? []) {

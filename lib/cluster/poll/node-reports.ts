@@ -5,7 +5,7 @@
  */
 import { seconds } from '../../base/clock.ts'
 import type { NodeResource } from '../proxmox/types.ts'
-import type { Readings } from './readings.ts'
+import type { PollReadings } from './readings.ts'
 
 export type NodeReport = {
   uptime: number | undefined
@@ -23,7 +23,7 @@ const TOLERANCE_S = 20
 const WITHOUT_UPTIME_MS = seconds(30)
 
 /** Updates `readings.nodeReports` after a poll. */
-export const updateNodeReports = (readings: Readings, now: number): void => {
+export const updateNodeReports = (readings: PollReadings, now: number): void => {
   const { nodeReports, resources, status, memory } = readings
   const offline = new Set(status.value?.nodes.filter((n) => !n.online).map((n) => n.name))
   for (const row of resources.value?.nodes ?? []) {

@@ -10,13 +10,13 @@ import { updateNodeReports } from './node-reports.ts'
 import type { PollResult } from './poll-timer.ts'
 import type { ProxmoxSource } from './proxmox-source.ts'
 import type { Rates } from './rates.ts'
-import { failed, type Reading, type Readings, succeeded } from './readings.ts'
+import { failed, type PollReading, type PollReadings, succeeded } from './readings.ts'
 import { noteShutdowns } from './shutdowns.ts'
 
 export type PollOptions = {
   source: ProxmoxSource
   clock: Clock
-  readings: Readings
+  readings: PollReadings
   rates: Rates
   /** Reads the permissions of the token; must not reject. */
   permissions(): Promise<void>
@@ -55,7 +55,11 @@ export const createPoll = (options: PollOptions): (() => Promise<PollOutcome>) =
   }
 }
 
-const updated = <T>(old: Reading<T>, result: PromiseSettledResult<T>, now: number): Reading<T> =>
+const updated = <T>(
+  old: PollReading<T>,
+  result: PromiseSettledResult<T>,
+  now: number,
+): PollReading<T> =>
   result.status === 'fulfilled'
     ? succeeded(old, result.value, now)
     : failed(old, result.reason, now)

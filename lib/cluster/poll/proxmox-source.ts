@@ -2,7 +2,7 @@
 
 import type { GuestKind } from '../../base/conditions.ts'
 import type { TokenRole } from '../../base/config/connections.ts'
-import type { Health } from '../proxmox/health.ts'
+import type { HealthApi } from '../proxmox/health.ts'
 import type {
   BackupJob,
   ClusterStatus,
@@ -11,7 +11,7 @@ import type {
   Permissions,
   QuorumDevice,
   Resources,
-  Sample,
+  RrdSample,
   StorageContent,
   StorageRow,
   TaskRow,
@@ -30,11 +30,11 @@ export type ProxmoxSource = {
     quorumDevice(): Promise<QuorumDevice | undefined>
   }
   nodes: {
-    rrd(node: string, timeframe: Timeframe): Promise<Sample[]>
+    rrd(node: string, timeframe: Timeframe): Promise<RrdSample[]>
     timeZone(node: string): Promise<string | undefined>
     backupDefaults(node: string, storage: string): Promise<{ excluded?: string | undefined }>
     storages(node: string): Promise<StorageRow[]>
-    storageRrd(node: string, storage: string, timeframe: Timeframe): Promise<Sample[]>
+    storageRrd(node: string, storage: string, timeframe: Timeframe): Promise<RrdSample[]>
     storageContent(
       node: string,
       storage: string,
@@ -44,9 +44,12 @@ export type ProxmoxSource = {
   }
   guests: {
     status(ref: { node: string; kind: GuestKind; vmid: Vmid }): Promise<GuestStatus>
-    rrd(ref: { node: string; kind: GuestKind; vmid: Vmid }, timeframe: Timeframe): Promise<Sample[]>
+    rrd(
+      ref: { node: string; kind: GuestKind; vmid: Vmid },
+      timeframe: Timeframe,
+    ): Promise<RrdSample[]>
   }
-  health: Health
+  health: HealthApi
   permissions(role?: TokenRole): Promise<Permissions>
   /** The id of a token, never its secret; undefined = not configured. */
   tokenId?(role: TokenRole): string | undefined

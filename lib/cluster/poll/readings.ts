@@ -21,16 +21,16 @@ import type {
 } from '../proxmox/types.ts'
 import type { StorageOnNode } from '../state/disabled-storages.ts'
 import type { LastKnown } from '../state/last-known.ts'
-import type { Failure, Temperatures, Use } from '../state/types.ts'
+import type { PollFailure, Temperatures, Use } from '../state/types.ts'
 import type { OffVms } from './backup-starts.ts'
 import type { DirectStates } from './direct-states.ts'
 import type { NodeReport } from './node-reports.ts'
 
-export type Reading<T> = {
+export type PollReading<T> = {
   /** When the value was read (ms); undefined until the first success, like `value`. */
   at?: number | undefined
   value?: T | undefined
-  failure?: Failure | undefined
+  failure?: PollFailure | undefined
   /** Milliseconds until the value is stale. */
   limit: number
 }
@@ -67,23 +67,23 @@ export type NodeRates = Net & {
 }
 export type KnownNode = { name: string; aliases: string[]; mac?: string | undefined }
 
-export type Readings = {
+export type PollReadings = {
   nodes: KnownNode[]
   /** Ids of the tokens, for the commands that grant missing privileges. */
   tokens: { audit?: string | undefined; operate?: string | undefined }
   /** Undefined in tests of the poll alone, where the VMID tells whose a backup is. */
   owners?: BackupOwners | undefined
-  resources: Reading<Resources>
-  status: Reading<ClusterStatus>
-  tasks: Reading<TaskRow[]>
+  resources: PollReading<Resources>
+  status: PollReading<ClusterStatus>
+  tasks: PollReading<TaskRow[]>
   /** Storage details by node. */
-  storage: Reading<Map<string, StorageRow[]>>
-  backups: Reading<BackupReading>
+  storage: PollReading<Map<string, StorageRow[]>>
+  backups: PollReading<BackupReading>
   /** Votes by node from corosync.conf; undefined = not permitted or not read yet. */
   votes?: Map<string, number> | undefined
   quorumDevice?: QuorumDevice | undefined
   /** By node. */
-  temperatures: Reading<Map<string, Temperatures>>
+  temperatures: PollReading<Map<string, Temperatures>>
   /** Permissions of the audit token; undefined = not known. */
   permissions?: Permissions | undefined
   /** Permissions of the token that lists backups. */
@@ -116,10 +116,14 @@ export type Readings = {
 /** Three missed readings of 30 s. */
 export const TEMPERATURE_LIMIT_MS = 90_000
 
-export type Limits = { fast: number; storage: number; backups: number }
+export type FreshnessLimits = { fast: number; storage: number; backups: number }
 
 /** Empty readings; limits in ms. */
-export const emptyReadings = (nodes: KnownNode[], limits: Limits, memory: LastKnown): Readings => ({
+export const emptyReadings = (
+  nodes: KnownNode[],
+  limits: FreshnessLimits,
+  memory: LastKnown,
+): PollReadings => ({
   nodes,
   tokens: {},
   resources: { limit: limits.fast },
@@ -142,29 +146,29 @@ export const emptyReadings = (nodes: KnownNode[], limits: Limits, memory: LastKn
   memory,
 })
 
-export const succeeded = <T>(old: Reading<T>, value: T, at: number): Reading<T> => ({
+export const succeeded = <T>(old: PollReading<T>, value: T, at: number): PollReading<T> => ({
   at,
   value,
   limit: old.limit,
 })
 
-export const failed = <T>(old: Reading<T>, thrown: unknown, now: number): Reading<T> => ({
+export const failed = <T>(old: PollReading<T>, thrown: unknown, now: number): PollReading<T> => ({
   ...old,
   failure: failureOf(thrown, old.failure?.since ?? now),
 })
 
 /** Some of it was read. The failure keeps its start. */
 export const partlyFailed = <T>(
-  old: Reading<T>,
+  old: PollReading<T>,
   value: T,
   thrown: unknown,
   now: number,
-): Reading<T> & { failure: Failure } => ({
+): PollReading<T> & { failure: PollFailure } => ({
   ...succeeded(old, value, now),
   failure: failureOf(thrown, old.failure?.since ?? now),
 })
 
-const failureKinds: Record<string, Failure['kind']> = {
+const failureKinds: Record<string, PollFailure['kind']> = {
   unreachable: 'unreachable',
   timeout: 'unreachable',
   untrusted: 'untrusted',
@@ -172,7 +176,7 @@ const failureKinds: Record<string, Failure['kind']> = {
   forbidden: 'forbidden',
 }
 
-export const failureOf = (thrown: unknown, since: number): Failure => {
+export const failureOf = (thrown: unknown, since: number): PollFailure => {
   const error = toAppError(thrown)
   return {
     kind: failureKinds[error.kind] ?? 'failed',

@@ -1,7 +1,7 @@
 /** Detects that a node is being shut down outside Jarvis: Proxmox then runs the task `stopall`. */
 import { minutes } from '../../base/clock.ts'
 import { expectDown } from '../state/last-known.ts'
-import type { Readings } from './readings.ts'
+import type { PollReadings } from './readings.ts'
 
 /** The same task is a "Bulk Shutdown", after which the node runs on. */
 const OFFLINE_WITHIN_MS = minutes(5)
@@ -10,7 +10,7 @@ const VALID_MS = minutes(1)
 
 /** Marks such nodes as planned to go down. Call it after a poll, before the snapshot is built. */
 export const noteShutdowns = (
-  { tasks, memory, nodeReports, clocks }: Readings,
+  { tasks, memory, nodeReports, clocks }: PollReadings,
   now: number,
 ): void => {
   const rows = tasks.value ?? []

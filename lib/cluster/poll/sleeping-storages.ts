@@ -3,7 +3,7 @@ import { hostOf } from '../../base/address.ts'
 import { minutes } from '../../base/clock.ts'
 import type { BackupServerState } from '../pbs/types.ts'
 import type { StorageConfig } from '../proxmox/storage.ts'
-import type { Readings } from './readings.ts'
+import type { PollReadings } from './readings.ts'
 
 /** Proxmox and Jarvis learn at different times that a server has gone off or come up. */
 const SETTLE_MS = minutes(2)
@@ -18,7 +18,7 @@ const holds = ({ address, fingerprint }: BackupServerState, config: StorageConfi
 type Scene = {
   servers: readonly BackupServerState[]
   configs: readonly StorageConfig[]
-  storage: Readings['storage']
+  storage: PollReadings['storage']
   now: number
 }
 

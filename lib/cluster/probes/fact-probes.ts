@@ -1,7 +1,7 @@
 /** Makes a probe of every topic. */
 import { type Clock, isWithin, minutes, seconds } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
-import type { DiskHealth, Health } from '../proxmox/health.ts'
+import type { DiskHealth, HealthApi } from '../proxmox/health.ts'
 import { type OwnProbe, runProbe, type SshAccess } from './command.ts'
 import { connectedBridges } from './commands/bridges.ts'
 import { findNameInApi } from './commands/failed-units.ts'
@@ -9,11 +9,11 @@ import { smart } from './commands/smart.ts'
 import { FOLLOWED_MS, followMounts, hasFailedMount, isMountUnit } from './follow-mounts.ts'
 import type { createProbeResults, ProbeResults } from './results.ts'
 import type { Probe } from './scheduler.ts'
-import { clusterTopics, nodeTopics, sharedCommands, type Timing } from './topics.ts'
+import { clusterTopics, nodeTopics, type ProbeTiming, sharedCommands } from './topics.ts'
 import { createPoolReader, isSuspended } from './zfs-pools.ts'
 
 export type FactProbesOptions = {
-  health: Health
+  health: HealthApi
   clock: Pick<Clock, 'now'>
   /** Without it, nothing is read by commands. */
   ssh?: SshAccess | undefined
@@ -40,7 +40,7 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
   const { health, ssh, clock, ownProbes = [], store, results, online, uptimeOf } = options
   const commands = [...sharedCommands, ...ownProbes].sort((a, b) => a.every - b.every)
   const probe = (
-    [name, { every }]: [string, Timing],
+    [name, { every }]: [string, ProbeTiming],
     more: Pick<Probe, 'needsApi' | 'nodes' | 'lane' | 'sooner'>,
     read: (node: string) => Promise<unknown>,
   ): Probe => ({ name, every, ...more, read: (node) => store(name, node, every, read(node)) })
@@ -49,7 +49,7 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
   const byApi = { needsApi: true, lane: () => 'api' }
   const bySsh = { needsApi: false, nodes: online, lane: (node: string) => `ssh ${node}` }
   /** The API starts a process for each service, which stalls a slow node for 20 s. SSH tells the same. */
-  const failedServices = (timing: Timing): Probe => {
+  const failedServices = (timing: ProbeTiming): Probe => {
     const unitsOn = (node: string) => ssh && results?.node('failedUnits', node)
     const isAwaited = (units: ReturnType<typeof unitsOn>) =>
       units && !units.isKnown && !units.failure
@@ -61,7 +61,7 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
     })
   }
   /** The API wakes every disk. While one sleeps, smartctl tells the health of the others. */
-  const disks = (timing: Timing): Probe =>
+  const disks = (timing: ProbeTiming): Probe =>
     probe(['disks', timing], { ...byApi, nodes: online }, async (node) => {
       const reading = ssh && runProbe(ssh, node, smart.script, timing.limit).then(smart.parse)
       const found = await reading?.catch(() => undefined)
@@ -75,7 +75,7 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
         if (state !== 'unknown') all.set(name, { ...all.get(name), name, state })
       return [...all.values()]
     })
-  const zfsPools = (timing: Timing): Probe => {
+  const zfsPools = (timing: ProbeTiming): Probe => {
     const readPools = createPoolReader({ health, ssh, clock, uptimeOf, limit: timing.limit })
     const suspendedAt = new Map<string, number>()
     const sooner = (node: string): number | undefined =>
@@ -92,7 +92,7 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
    * `lvs` reads the label of every disk, which pvestatd does only for an LVM storage. A node without
    * storage and pool gets another call to pvedaemon, because this probe also tells whether that runs.
    */
-  const thinPools = (timing: Timing): Probe => {
+  const thinPools = (timing: ProbeTiming): Probe => {
     const withoutPool = new Set<string>()
     const sooner = (node: string): number | undefined =>
       results?.node('thinPools', node).failure?.kind === 'unreachable' ? minutes(1) : undefined
@@ -122,7 +122,7 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
     boot: whileBootFails,
   }
   /** The API describes the file, so it also lacks a card after an edit that nobody has applied. */
-  const bridgePorts = (timing: Timing): Probe =>
+  const bridgePorts = (timing: ProbeTiming): Probe =>
     probe(['bridgePorts', timing], { ...byApi, nodes: online }, async (node) => {
       const ports = await health.node.bridgePorts(node, { timeout: timing.limit })
       if (!ssh || ports.withoutPort.length === 0) return ports

@@ -1,14 +1,14 @@
 /** What the probes found last, or why it is unknown. */
 import { type Clock, isWithin } from '../../base/clock.ts'
 import { failureOf } from '../poll/readings.ts'
-import type { Failure } from '../state/types.ts'
+import type { PollFailure } from '../state/types.ts'
 import type { ClusterFacts, NodeFacts } from './topics.ts'
 
 /**
  * A value, or none because it was not read yet or too long ago. `at`: when it was read last (ms). `failure`:
  * why the last attempt failed.
  */
-export type Probed<T> = { failure?: Failure | undefined } & (
+export type Probed<T> = { failure?: PollFailure | undefined } & (
   | { isKnown: true; value: T; at: number }
   | { isKnown: false; at?: number | undefined }
 )
@@ -18,7 +18,7 @@ export type ProbeResults = {
   cluster<K extends keyof ClusterFacts>(topic: K): Probed<ClusterFacts[K]>
 }
 
-type Entry = { value?: unknown; at?: number; validMs: number; failure?: Failure | undefined }
+type Entry = { value?: unknown; at?: number; validMs: number; failure?: PollFailure | undefined }
 
 /** Readings that may be missed before a value is too old. */
 const MISSES = 3

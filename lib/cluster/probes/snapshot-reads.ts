@@ -5,11 +5,17 @@
 import { type Clock, hours, isWithin, minutes, seconds } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
 import type { ProxmoxSource } from '../poll/proxmox-source.ts'
-import { failed, type NodeRates, partlyFailed, type Readings, succeeded } from '../poll/readings.ts'
+import {
+  failed,
+  type NodeRates,
+  type PollReadings,
+  partlyFailed,
+  succeeded,
+} from '../poll/readings.ts'
 import { held } from '../proxmox/rights.ts'
 import type {
   Permissions,
-  Sample,
+  RrdSample,
   StorageContent,
   StorageResource,
   StorageRow,
@@ -28,7 +34,7 @@ export type SnapshotReadsOptions = {
   source: ProxmoxSource
   clock: Pick<Clock, 'now'>
   poll: { storageSeconds: number; backupMinutes: number }
-  readings: Readings
+  readings: PollReadings
   /** Names of the nodes that are on. */
   online(): string[]
   /** Called after every read. */
@@ -72,7 +78,7 @@ const retryAfter = ({ readings, clock }: SnapshotReadsOptions): number | undefin
 }
 
 /** The backup storages that their nodes cannot use, as a text to compare. */
-const inactiveStorages = ({ storage }: Readings): string =>
+const inactiveStorages = ({ storage }: PollReadings): string =>
   [...(storage.value ?? [])]
     .flatMap(([node, rows]) =>
       rows
@@ -265,7 +271,7 @@ const createReaders = (options: SnapshotReadsOptions) => {
 const OPEN_ROWS = 3
 
 /** The newest sample; undefined if pvestatd writes none any more. */
-const ratesIn = (samples: Sample[]): Omit<NodeRates, 'at'> | undefined => {
+const ratesIn = (samples: RrdSample[]): Omit<NodeRates, 'at'> | undefined => {
   const last = samples.slice(-OPEN_ROWS).findLast((s) => s.netin !== undefined)
   if (last?.netin === undefined || last.netout === undefined) return undefined
   return {
@@ -280,7 +286,7 @@ const ratesIn = (samples: Sample[]): Omit<NodeRates, 'at'> | undefined => {
 const maySeeBackups = (own: Permissions) => held(own, '/vms', 'VM.Backup') !== 'no'
 
 /** Storages that hold backups and are available; a shared one is read through one node. */
-const backupStorages = ({ resources, asleep }: Readings, online: string[]) => {
+const backupStorages = ({ resources, asleep }: PollReadings, online: string[]) => {
   const storages = new Map<string, StorageResource & { id: string }>()
   for (const row of resources.value?.storages ?? []) {
     if (!row.content.includes('backup') || row.status !== 'available' || asleep.has(row.storage))
@@ -295,7 +301,7 @@ const backupStorages = ({ resources, asleep }: Readings, online: string[]) => {
 const removeDeleted = (
   files: Map<string, StorageContent[]>,
   configured: readonly StorageOnNode[],
-  { resources }: Readings,
+  { resources }: PollReadings,
 ): void => {
   const present = new Set(resources.value?.storages.map(storageId))
   for (const { id } of configured) present.add(id)

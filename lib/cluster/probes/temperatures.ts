@@ -4,7 +4,7 @@
  */
 import { type Clock, isWithin, minutes, seconds } from '../../base/clock.ts'
 import { AppError, toAppError } from '../../base/errors.ts'
-import { failed, type Readings, succeeded } from '../poll/readings.ts'
+import { failed, type PollReadings, succeeded } from '../poll/readings.ts'
 import type { Sensor, Temperatures } from '../state/types.ts'
 import { runProbe, type SshAccess } from './command.ts'
 import { isDrive, nearestToLimit, sensorProbe } from './parse-sensors.ts'
@@ -19,7 +19,7 @@ export const noSshError = () =>
 export type TemperatureOptions = {
   ssh: SshAccess
   clock: Pick<Clock, 'now'>
-  readings: Readings
+  readings: PollReadings
   /** Names of the nodes that can be reached now. */
   nodes(): string[]
   /** Called after the first read of each node. */

@@ -18,10 +18,10 @@ import { smart } from './commands/smart.ts'
 import type { HostContainers } from './containers.ts'
 import { crashEvidence } from './crash-evidence.ts'
 
-export type Timing = { every: number; limit: number }
+export type ProbeTiming = { every: number; limit: number }
 
 /** Through the API of Proxmox, for each node. */
-export const nodeTopics: Record<keyof NodeHealth, Timing> = {
+export const nodeTopics: Record<keyof NodeHealth, ProbeTiming> = {
   clockAhead: { every: minutes(5), limit: seconds(10) },
   thinPools: { every: minutes(5), limit: seconds(10) },
   zfsPools: { every: minutes(5), limit: seconds(10) },
@@ -40,7 +40,7 @@ export const nodeTopics: Record<keyof NodeHealth, Timing> = {
 }
 
 /** Through the API of Proxmox, once for the cluster. */
-export const clusterTopics: Record<keyof ClusterHealth, Timing> = {
+export const clusterTopics: Record<keyof ClusterHealth, ProbeTiming> = {
   maintenance: { every: minutes(1), limit: seconds(10) },
   ceph: { every: minutes(5), limit: seconds(10) },
   storageConfigs: { every: minutes(10), limit: seconds(10) },

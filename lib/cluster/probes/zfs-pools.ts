@@ -1,13 +1,13 @@
 /** Reads the ZFS pools of a node. What cannot be read of one pool is unknown, and hides no other. */
 import { type Clock, days, isWithin, minutes } from '../../base/clock.ts'
 import { AppError, toAppError } from '../../base/errors.ts'
-import type { Health } from '../proxmox/health.ts'
+import type { HealthApi } from '../proxmox/health.ts'
 import { hasStatusInApi, type ZfsPool, type ZfsStatus } from '../proxmox/zfs/pools.ts'
 import { type ProbeCommand, runProbe, type SshAccess } from './command.ts'
 import { poolSpace, poolStates, poolStatus } from './commands/zfs.ts'
 
 type Options = {
-  health: Health
+  health: HealthApi
   ssh: SshAccess | undefined
   clock: Pick<Clock, 'now'>
   /** In seconds. */

@@ -1,11 +1,11 @@
 /** Explains why a certificate was rejected, with the expected and the shown one. */
 import { X509Certificate } from 'node:crypto'
-import type { Place } from '../../base/address.ts'
+import type { HostAndPort } from '../../base/address.ts'
 import type { Clock } from '../../base/clock.ts'
 import type { NodeAddress } from '../../base/config/connections.ts'
 import { AppError } from '../../base/errors.ts'
 import { clean } from '../../base/log.ts'
-import { type Certificate, formatPlace, learnCertificate, type Trust } from './tls.ts'
+import { formatPlace, learnCertificate, type PresentedCertificate, type Trust } from './tls.ts'
 
 /** OpenSSL codes for "not signed by the given CA". */
 const unknownCaCodes = new Set([
@@ -33,7 +33,7 @@ export const verificationCode = (error: unknown): string | undefined => {
 /** The error for a failed verification. Reads the certificate again to include its fingerprint. */
 export const untrusted = async (
   node: NodeAddress,
-  place: Place,
+  place: HostAndPort,
   trust: Trust,
   code: string,
   clock: Clock,
@@ -73,7 +73,7 @@ export const untrusted = async (
   )
 }
 
-const validityProblem = (code: string, leaf: Certificate | undefined) =>
+const validityProblem = (code: string, leaf: PresentedCertificate | undefined) =>
   code === 'CERT_NOT_YET_VALID'
     ? `a certificate that is not valid before ${day(leaf?.validFrom)}`
     : `an expired certificate (valid until ${day(leaf?.validTo)})`

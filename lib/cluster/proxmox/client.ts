@@ -14,19 +14,19 @@ import { type ClusterCalls, createClusterCalls } from './cluster.ts'
 import { createConsoleOpener, type OpenConsole } from './console.ts'
 import { flag, row, text } from './decode.ts'
 import type { Method } from './errors.ts'
-import { type Broken, createFailover, type Failover } from './failover.ts'
+import { type BrokenNode, createFailover, type Failover } from './failover.ts'
 import { createFileRestore, type FileRestore } from './files/file-restore.ts'
 import { createGuests, type Guests } from './guests.ts'
-import { createHealth, type Health } from './health.ts'
+import { createHealth, type HealthApi } from './health.ts'
 import { createLimit } from './limit.ts'
 import { createNodes, type Nodes } from './nodes.ts'
-import type { Params } from './path.ts'
+import type { ProxmoxParams } from './path.ts'
 import { createWriteProof, type ProveWritable } from './quorum/writable-cluster.ts'
 import { type CallOptions, type Calls, createCalls } from './request.ts'
 import { type StorageConfig, storageConfigs } from './storage.ts'
 import { createWrites, type StartWrite } from './tasks/start-task.ts'
 import { createTasks, type Tasks } from './tasks/tasks.ts'
-import type { Permissions, Version } from './types.ts'
+import type { Permissions, ProxmoxVersion } from './types.ts'
 
 export type ProxmoxOptions = {
   /** Configured entry points, in order. */
@@ -46,7 +46,7 @@ export type ProxmoxOptions = {
   timeouts?: { read?: number; write?: number; witness?: number }
 }
 
-type Raw = <T>(path: string, params?: Params, options?: CallOptions) => Promise<T>
+type Raw = <T>(path: string, params?: ProxmoxParams, options?: CallOptions) => Promise<T>
 
 export type Proxmox = Api & {
   /** For probes and old history: its calls wait while others need the connections. */
@@ -63,13 +63,13 @@ type Api = {
   delete: Raw
   /** Starts a write and follows its task. */
   write: StartWrite
-  version(options?: CallOptions): Promise<Version>
+  version(options?: CallOptions): Promise<ProxmoxVersion>
   cluster: ClusterCalls & { proveWritable: ProveWritable }
   nodes: Nodes
   guests: Guests
   openConsole: OpenConsole
   files: FileRestore
-  health: Health
+  health: HealthApi
   tasks: Tasks
   /** The id of a role's token, as Proxmox reports it; undefined = not configured. */
   tokenId(role: TokenRole): string | undefined
@@ -80,7 +80,7 @@ type Api = {
     /** The node that currently answers. */
     entry(): string
     /** Nodes that failed, when they are tried again (ms since 1970), and why. */
-    broken(): Broken[]
+    broken(): BrokenNode[]
   }
 }
 
@@ -152,11 +152,11 @@ const createApi = (
 
 const raw =
   (calls: Calls, method: Method): Raw =>
-  async <T>(path: string, params?: Params, options?: CallOptions) =>
+  async <T>(path: string, params?: ProxmoxParams, options?: CallOptions) =>
     (await calls.page(method, path, params, options)).data as T
 
 /** Parses `9.2.11`, and `6.2-4` of release 6, into major and minor version. */
-export const version = (data: unknown): Version => {
+export const version = (data: unknown): ProxmoxVersion => {
   const r = row(data)
   const whole = text(r.version) ?? ''
   const [major = 0, minor = 0] = (whole.match(/\d+/g) ?? []).map(Number)

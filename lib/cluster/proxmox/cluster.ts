@@ -28,7 +28,7 @@ export type VmidRules = {
   isUnique: boolean
 }
 
-export type ClusterOptions = {
+export type DatacenterSettings = {
   description: string
   allowedTags: string[]
   macPrefix?: string | undefined
@@ -58,7 +58,7 @@ export type ClusterCalls = {
   log(max?: number, options?: CallOptions): Promise<ClusterLogRow[]>
   /** A free vmid. It is not reserved: creating the guest may still fail. */
   nextid(options?: CallOptions): Promise<Vmid>
-  options(options?: CallOptions): Promise<ClusterOptions>
+  options(options?: CallOptions): Promise<DatacenterSettings>
   backupJobs(options?: CallOptions): Promise<BackupJob[]>
   /** Guests without a backup job. */
   notBackedUp(options?: CallOptions): Promise<NotBackedUp[]>

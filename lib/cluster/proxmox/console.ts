@@ -6,7 +6,7 @@ import { AppError, messageOf } from '../../base/errors.ts'
 import { clean } from '../../base/log.ts'
 import { authorization } from './credentials.ts'
 import { filled, row } from './decode.ts'
-import type { Entry, Failover } from './failover.ts'
+import type { EntryNode, Failover } from './failover.ts'
 import type { GuestRef } from './guests.ts'
 import { encode, path } from './path.ts'
 import type { Calls } from './request.ts'
@@ -62,7 +62,7 @@ export const createConsoleOpener =
   }
 
 const openSocket = async (
-  { place, host, line }: Entry,
+  { place, host, line }: EntryNode,
   target: string,
   headers: Record<string, string>,
   signal: AbortSignal,

@@ -1,8 +1,8 @@
 /** Settings of a new container, and their conversion to parameters of `POST /nodes/{node}/lxc`. */
-import type { Params } from './path.ts'
+import type { ProxmoxParams } from './path.ts'
 import type { Vmid } from './types.ts'
 
-export type Container = {
+export type NewContainer = {
   vmid: Vmid
   /** `local:vztmpl/debian-12-standard_12.12-1_amd64.tar.zst` */
   template: string
@@ -32,10 +32,10 @@ export type Container = {
   /** Starts it in a second task, which the outcome does not include; check the state afterwards. */
   start?: boolean | undefined
   /** More API parameters, passed on unchanged. */
-  more?: Params | undefined
+  more?: ProxmoxParams | undefined
 }
 
-export const containerParams = (c: Container): Params => ({
+export const containerParams = (c: NewContainer): ProxmoxParams => ({
   ...c.more,
   vmid: c.vmid,
   ostemplate: c.template,

@@ -2,14 +2,14 @@
  * Tolerant decoding of Proxmox responses: numbers may be strings, flags are 0 or 1, and keys may be
  * missing (measured on PVE 9.2.11). Never throws; unreadable values are `undefined`.
  */
-export type Row = Record<string, unknown>
+export type ProxmoxRow = Record<string, unknown>
 
 /** The object, or an empty one. */
-export const row = (value: unknown): Row =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as Row) : {}
+export const row = (value: unknown): ProxmoxRow =>
+  typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as ProxmoxRow) : {}
 
 /** The objects of a list; other items are dropped. `null` counts as an empty list. */
-export const rows = (value: unknown): Row[] =>
+export const rows = (value: unknown): ProxmoxRow[] =>
   Array.isArray(value) ? value.filter((v) => typeof v === 'object' && v !== null) : []
 
 /** A finite number, also from a string such as "2.37", but not from '' or 'N/A'. */

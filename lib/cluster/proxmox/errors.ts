@@ -14,7 +14,7 @@ import { forbidden, sentence } from './grants.ts'
 export type Method = 'GET' | 'POST' | 'PUT' | 'DELETE'
 
 /** The call to name in an error. Without parameters, which may contain passwords. */
-export type Call = {
+export type ProxmoxCall = {
   method: Method
   path: string
   /** `pve1 (10.0.0.11:8006)`. */
@@ -23,7 +23,7 @@ export type Call = {
   token?: Token | undefined
 }
 
-export type Answer = { status: number; reason: string; text: string; json: unknown }
+export type ProxmoxResponse = { status: number; reason: string; text: string; json: unknown }
 
 type Meaning = { kind: AppErrorKind; next?: string }
 
@@ -103,7 +103,7 @@ const meanings: [RegExp, Meaning][] = [
 ]
 
 /** The error for a response with status 300 or above, or without JSON. */
-export const errorOf = (call: Call, answer: Answer): AppError => {
+export const errorOf = (call: ProxmoxCall, answer: ProxmoxResponse): AppError => {
   const { status } = answer
   if (status === 401) return unauthorized(call, answer)
   if (status === 403) return forbidden(call, messageIn(answer))
@@ -123,13 +123,13 @@ export const errorOf = (call: Call, answer: Answer): AppError => {
  * 595 to 599 mean that the requested node did not answer the entry node; so does a 5xx without
  * text.
  */
-const isProxyFault = ({ status, text, reason }: Answer) =>
+const isProxyFault = ({ status, text, reason }: ProxmoxResponse) =>
   (status >= 595 && status <= 599) ||
   (status >= 502 && status !== 506 && text === '') ||
   (status === 500 && text === '' && reason === '')
 
 /** The message of the response, cleaned and limited to 500 characters. */
-export const messageIn = ({ reason, text, json }: Answer): string => {
+export const messageIn = ({ reason, text, json }: ProxmoxResponse): string => {
   const message = row(json).message
   const words = typeof message === 'string' && message.trim() ? message : reason || text
   const safe = clean(withoutKnownSecrets(words)).replace(/\s+/g, ' ').trim()
@@ -139,17 +139,20 @@ export const messageIn = ({ reason, text, json }: Answer): string => {
 const nodeIn = (path: string) => /^\/nodes\/([^/]+)/.exec(path)?.[1]
 
 /** For messages: `GET /nodes on pve1 (10.0.0.11:8006)`. */
-export const describeCall = ({ method, path, host }: Pick<Call, 'method' | 'path' | 'host'>) =>
-  `${method} ${clean(path)} on ${host}`
+export const describeCall = ({
+  method,
+  path,
+  host,
+}: Pick<ProxmoxCall, 'method' | 'path' | 'host'>) => `${method} ${clean(path)} on ${host}`
 
-const errorFor = (kind: AppErrorKind, call: Call, answer: Answer, next?: string) =>
+const errorFor = (kind: AppErrorKind, call: ProxmoxCall, answer: ProxmoxResponse, next?: string) =>
   new AppError(
     kind,
     `${describeCall(call)}: ${answer.status} ${sentence(messageIn(answer) || 'no message')}`,
     { ...(next ? { next } : {}), details: { status: String(answer.status) } },
   )
 
-const unreachable = (call: Call, answer: Answer) => {
+const unreachable = (call: ProxmoxCall, answer: ProxmoxResponse) => {
   const node = nodeIn(call.path)
   const why = `${answer.status} ${messageIn(answer) || 'no message'}`
   return new AppError(
@@ -166,7 +169,7 @@ const unreachable = (call: Call, answer: Answer) => {
  * Proxmox does not say whether a token is wrong, unknown, malformed or expired, and delays each 401
  * by 3 s (measured).
  */
-const unauthorized = (call: Call, answer: Answer) => {
+const unauthorized = (call: ProxmoxCall, answer: ProxmoxResponse) => {
   const id = call.token?.id
   const user = id && tokenUser(id)
   const who = id ? `the token ${clean(id)} (${call.role})` : 'the login'
@@ -183,7 +186,7 @@ const unauthorized = (call: Call, answer: Answer) => {
 }
 
 /** Lists all wrong parameters. Some of them mean "not found" or "conflict". */
-const invalid = (call: Call, answer: Answer) => {
+const invalid = (call: ProxmoxCall, answer: ProxmoxResponse) => {
   const details = Object.fromEntries(
     Object.entries(row(row(answer.json).errors)).map(([name, why]) => [
       clean(name).slice(0, 100),

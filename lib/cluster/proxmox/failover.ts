@@ -4,39 +4,39 @@
  * timeout instead of one per call.
  */
 
-import type { Place } from '../../base/address.ts'
+import type { HostAndPort } from '../../base/address.ts'
 import { type Clock, isWithin, seconds } from '../../base/clock.ts'
 import type { NodeAddress } from '../../base/config/connections.ts'
 import { sorted } from './decode.ts'
 import { formatPlace, placeOf, type Trust } from './tls.ts'
-import { createLine, type Line } from './transport.ts'
+import { createLine, type NodeTransport } from './transport.ts'
 
-export type Entry = { name: string; place: Place; host: string; line: Line }
+export type EntryNode = { name: string; place: HostAndPort; host: string; line: NodeTransport }
 
 /** What the cluster reports about a node. */
-export type Member = {
+export type ClusterMember = {
   name: string
   ip?: string | undefined
   online?: boolean | undefined
   fingerprint?: string | undefined
 }
 
-export type Broken = { node: string; until: number; reason: string }
+export type BrokenNode = { node: string; until: number; reason: string }
 
 export type Failover = {
   /** The node that currently answers. */
-  current(): Entry
+  current(): EntryNode
   /** Nodes to try, best first. Failed ones are left out while another is available. */
-  order(): Entry[]
-  named(name: string): Entry | undefined
+  order(): EntryNode[]
+  named(name: string): EntryNode | undefined
   /** `before` served when the call began. A late answer does not undo a change since then. */
-  served(entry: Entry, before?: Entry): void
+  served(entry: EntryNode, before?: EntryNode): void
   /** A node to compare with a slow one: each in turn, and at most one in 30 s. */
-  rival(): Entry | undefined
-  failed(entry: Entry, reason: string): void
-  broken(): Broken[]
+  rival(): EntryNode | undefined
+  failed(entry: EntryNode, reason: string): void
+  broken(): BrokenNode[]
   /** Takes the complete member list from `/nodes` or `/cluster/status`. */
-  updateMembers(nodes: Member[]): void
+  updateMembers(nodes: ClusterMember[]): void
   /** The exact name of a node, ignoring case; undefined = unknown so far. */
   known(name: string): string | undefined
   /** True if the cluster reported the node as offline less than 15 s ago. */
@@ -52,9 +52,9 @@ const OFFLINE_COUNTS_MS = seconds(15)
 const RIVAL_EVERY_MS = seconds(30)
 
 export const createFailover = ({ nodes, ca, clock }: Options): Failover => {
-  const entries = new Map<string, Entry>()
+  const entries = new Map<string, EntryNode>()
   const states = new Map<string, State>()
-  const members = new Map<string, Member & { at: number }>()
+  const members = new Map<string, ClusterMember & { at: number }>()
 
   const open = (node: NodeAddress, trust: Trust) => {
     const place = placeOf(node.address)
@@ -75,7 +75,7 @@ export const createFailover = ({ nodes, ca, clock }: Options): Failover => {
   let rivalAt = 0
 
   /** Also uses nodes that are not configured, if their certificate can be verified. */
-  const addMember = ({ name, ip, fingerprint }: Member) => {
+  const addMember = ({ name, ip, fingerprint }: ClusterMember) => {
     if (!ip || entries.has(name.toLowerCase()) || !(ca || fingerprint)) return
     const address = formatPlace({ host: ip, port: first.place.port })
     if ([...entries.values()].some((e) => formatPlace(e.place) === address)) return
@@ -86,7 +86,7 @@ export const createFailover = ({ nodes, ca, clock }: Options): Failover => {
     const member = members.get(name.toLowerCase())
     return member?.online === false && isWithin(member.at, OFFLINE_COUNTS_MS, clock.now())
   }
-  const pausedUntil = (entry: Entry) => {
+  const pausedUntil = (entry: EntryNode) => {
     const state = states.get(entry.name)
     return state && isWithin(state.at, state.rest, clock.now()) ? state.at + state.rest : 0
   }

@@ -8,7 +8,7 @@ import type { TokenRole } from '../../base/config/connections.ts'
 import { AppError } from '../../base/errors.ts'
 import { clean } from '../../base/log.ts'
 import { isTokenId, tokenUser } from '../../base/token-id.ts'
-import type { Call } from './errors.ts'
+import type { ProxmoxCall } from './errors.ts'
 
 /** Adds a full stop unless the text ends with punctuation. */
 export const sentence = (words: string) => (/[.!?…]$/.test(words) ? words : `${words}.`)
@@ -34,13 +34,17 @@ const isSafeId = (id: string) => isTokenId(id) && /^[!-&(-~]+$/.test(id)
 const quoted = (user: string) => (/^[\w.@-]+$/.test(user) ? user : `'${user}'`)
 
 /** A Proxmox role; `privileges` is undefined for built-in ones. */
-export type Role = { name: string; privileges?: string[] | undefined }
+export type ProxmoxRole = { name: string; privileges?: string[] | undefined }
 
 /**
  * Commands for a root shell that grant a role to the token and its user, because a token with
  * privilege separation has only what both have. An unknown or invalid id becomes a placeholder.
  */
-export const grantRole = (request: { path: string; role: Role; id?: string | undefined }) => {
+export const grantRole = (request: {
+  path: string
+  role: ProxmoxRole
+  id?: string | undefined
+}) => {
   const { path, role, id } = request
   const to =
     id && isSafeId(id)
@@ -83,7 +87,7 @@ export const grantInstruction = (...[missing, call]: Parameters<typeof grantLine
   return `On a node, as root: ${grantLines(missing, call).join('; ')}${there}`
 }
 
-export const forbidden = (call: Call, words: string): AppError => {
+export const forbidden = (call: ProxmoxCall, words: string): AppError => {
   const who = call.token ? `The token ${clean(call.token.id)} (${call.role})` : 'This login'
   const about = `${call.method} ${clean(call.path)} on ${call.host}: 403 ${words}`
   const missing = missingPrivilege(words)

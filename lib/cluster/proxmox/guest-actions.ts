@@ -8,9 +8,9 @@ import type { GuestKind } from '../../base/conditions.ts'
 import { clean } from '../../base/log.ts'
 
 /** `other`: a QEMU status that is neither on nor off, such as prelaunch. */
-export type GuestState = 'running' | 'stopped' | 'paused' | 'other' | 'unknown'
+export type PowerState = 'running' | 'stopped' | 'paused' | 'other' | 'unknown'
 
-export type Guest = {
+export type ActionGuest = {
   vmid: number
   kind: GuestKind
   name?: string | undefined
@@ -25,15 +25,15 @@ export type Guest = {
 }
 
 type Rule = {
-  in: GuestState[]
+  in: PowerState[]
   kinds?: GuestKind[]
   template?: true
   /** Locks that do not prevent the action. */
   despite?: string[]
 }
 
-const on: GuestState[] = ['running', 'paused']
-const any: GuestState[] = ['running', 'paused', 'stopped']
+const on: PowerState[] = ['running', 'paused']
+const any: PowerState[] = ['running', 'paused', 'stopped']
 
 const rules = {
   // A VM suspended to disk has this lock and is resumed by start (qemu-server PVE/QemuServer.pm).
@@ -66,14 +66,14 @@ export const stateOf = ({
   status,
   qmp,
   nodeOnline,
-}: Pick<Guest, 'status' | 'qmp' | 'nodeOnline'>): GuestState => {
+}: Pick<ActionGuest, 'status' | 'qmp' | 'nodeOnline'>): PowerState => {
   if (!nodeOnline || status === 'unknown') return 'unknown'
   const word = status === 'running' && qmp ? qmp : status
   return word === 'running' || word === 'stopped' || word === 'paused' ? word : 'other'
 }
 
 /** Why the action is not possible now, as a sentence; undefined if it is. */
-export const whyNot = (verb: GuestVerb, guest: Guest): string | undefined => {
+export const whyNot = (verb: GuestVerb, guest: ActionGuest): string | undefined => {
   const rule: Rule = rules[verb]
   const who = guest.name ? clean(guest.name) : `Guest ${guest.vmid}`
   const state = stateOf(guest)
@@ -91,4 +91,5 @@ export const whyNot = (verb: GuestVerb, guest: Guest): string | undefined => {
   return undefined
 }
 
-export const can = (verb: GuestVerb, guest: Guest): boolean => whyNot(verb, guest) === undefined
+export const can = (verb: GuestVerb, guest: ActionGuest): boolean =>
+  whyNot(verb, guest) === undefined

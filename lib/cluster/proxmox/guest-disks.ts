@@ -1,6 +1,6 @@
 /** The disks in the configuration of a guest, and whether vzdump takes them. Pure. */
 
-export type Disk = {
+export type ConfiguredDisk = {
   key: string
   volume: string
   /** Undefined for a folder or device of the node. */
@@ -18,7 +18,7 @@ const GIB: Record<string, number> = { '': 2 ** -30, K: 2 ** -20, M: 2 ** -10, G:
 const isOn = (word: string | undefined): boolean => /^(?:1|on|yes|true)$/i.test(word ?? '')
 
 /** Mount points are backed up only with `backup=1`, the disks of a VM unless `backup=0`. */
-export const disksIn = (settings: Record<string, string>): Disk[] =>
+export const disksIn = (settings: Record<string, string>): ConfiguredDisk[] =>
   Object.entries(settings).flatMap(([key, value]) => {
     if (!DISK.test(key)) return []
     const parts = value.split(',')

@@ -6,7 +6,7 @@
 import type { GuestKind } from '../../base/conditions.ts'
 import { AppError } from '../../base/errors.ts'
 import { type Agent, createAgent } from './agent.ts'
-import { type Container, containerParams } from './container.ts'
+import { containerParams, type NewContainer } from './container.ts'
 import {
   type GuestConfig,
   guestConfig,
@@ -16,7 +16,7 @@ import {
   snapshots,
 } from './guest-decode.ts'
 import { type MigrationConditions, migrationConditions } from './migration-conditions.ts'
-import { type Params, path } from './path.ts'
+import { type ProxmoxParams, path } from './path.ts'
 import type { ProveWritable } from './quorum/writable-cluster.ts'
 import type { CallOptions, Calls } from './request.ts'
 import { guestRows } from './resources.ts'
@@ -26,13 +26,13 @@ import type {
   GuestResource,
   GuestStatus,
   NetworkAddress,
-  Outcome,
-  Sample,
+  RrdSample,
   Snapshot,
   Timeframe,
   Vmid,
   Write,
   WriteOptions,
+  WriteOutcome,
 } from './types.ts'
 
 /**
@@ -62,7 +62,7 @@ export type Migrate = {
   withLocalDisks?: boolean | undefined
   targetStorage?: string | undefined
 }
-export type Backup = {
+export type BackupParams = {
   storage: string
   mode?: 'snapshot' | 'suspend' | 'stop' | undefined
   notes?: string | undefined
@@ -87,7 +87,7 @@ export type Guests = Agent & {
   /** At most a second old, unlike `/cluster/resources`. */
   status(ref: GuestRef, options?: CallOptions): Promise<GuestStatus>
   /** Any node can answer, even if the guest's node is dead. */
-  rrd(ref: GuestRef, timeframe: Timeframe, options?: CallOptions): Promise<Sample[]>
+  rrd(ref: GuestRef, timeframe: Timeframe, options?: CallOptions): Promise<RrdSample[]>
   start: Verb
   /** Containers only. The log of the task then has the output of LXC and of its hooks. */
   startWithDebug: Verb
@@ -121,15 +121,15 @@ export type Guests = Agent & {
   /**
    * If the guest is on another node, Proxmox reports "OK" and does nothing; here that is a failure.
    */
-  backup(ref: GuestRef, what: Backup, options?: WriteOptions): Promise<Write>
+  backup(ref: GuestRef, what: BackupParams, options?: WriteOptions): Promise<Write>
   /** Read from a container, or from a VM through its agent. Empty for a stopped container. */
   interfaces(ref: GuestRef, options?: CallOptions): Promise<NetworkAddress[]>
-  createContainer(node: string, what: Container, options?: WriteOptions): Promise<Write>
+  createContainer(node: string, what: NewContainer, options?: WriteOptions): Promise<Write>
   /**
    * Changes configuration keys. `delete: 'a,b'` removes keys; `digest` refuses the change if
    * somebody else changed the configuration.
    */
-  configure(ref: GuestRef, changes: Params, options?: WriteOptions): Promise<Write>
+  configure(ref: GuestRef, changes: ProxmoxParams, options?: WriteOptions): Promise<Write>
   /** Cannot be undone. Refused while the guest runs or has snapshots. */
   makeTemplate(ref: GuestRef, options?: WriteOptions): Promise<Write>
   resize(
@@ -295,12 +295,12 @@ const copies = (
   },
 })
 
-const nothingDone = (node: string, vmid: Vmid): Outcome => ({
+const nothingDone = (node: string, vmid: Vmid): WriteOutcome => ({
   result: 'failed',
   text: `Nothing was backed up: guest ${vmid} is not on node ${node}.`,
 })
 
-const migration = ({ kind }: GuestRef, what: Migrate): Params =>
+const migration = ({ kind }: GuestRef, what: Migrate): ProxmoxParams =>
   kind === 'lxc'
     ? { target: what.target, restart: what.running, 'target-storage': what.targetStorage }
     : {

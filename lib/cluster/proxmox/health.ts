@@ -5,7 +5,7 @@
 
 import type { Clock } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
-import { type Reason, reasonIn } from '../../base/failures/reasons.ts'
+import { type FailureReason, reasonIn } from '../../base/failures/reasons.ts'
 import { createBackupProgress, type RunningBackup } from './backup-progress.ts'
 import { type CephReading, cephHealthReader } from './ceph/health.ts'
 import { filled, flag, number, present, row, text } from './decode.ts'
@@ -28,7 +28,7 @@ export type DiskHealth = {
 }
 /** Used fractions of data and metadata; `name` is `pve/data`. */
 export type ThinPool = { name: string; data: number; metadata: number }
-export type Certificate = {
+export type NodeCertificate = {
   file: string
   /** Milliseconds since 1970. */
   expiresAt: number
@@ -42,7 +42,7 @@ export type ReplicationJob = {
   failures: number
   target?: string
   isDisabled?: boolean
-  reason?: Reason
+  reason?: FailureReason
 }
 export type ReplicationState = ReplicationJob & {
   target: string
@@ -75,7 +75,7 @@ export type NodeHealth = {
   bridgePorts: NodeCall<BridgePorts>
   backups: NodeCall<BackupRun[]>
   runningBackups: NodeCall<RunningBackup[]>
-  certificates: NodeCall<Certificate[]>
+  certificates: NodeCall<NodeCertificate[]>
   /** Names of services of Proxmox that have failed. Starts a process for each of about 20 services. */
   failedServices: NodeCall<string[]>
   /** The number of packages with a newer version. Needs Sys.Modify, so it uses the token for actions. */
@@ -98,7 +98,7 @@ export type ClusterHealth = {
   tokenExpiries: ClusterCall<TokenExpiry[]>
 }
 
-export type Health = {
+export type HealthApi = {
   node: NodeHealth
   cluster: ClusterHealth
   zfsStatus(node: string, pool: string, options?: CallOptions): Promise<ZfsStatus>
@@ -111,7 +111,7 @@ type Options = {
   tokenIds(): string[]
 }
 
-export const createHealth = (options: Options): Health => ({
+export const createHealth = (options: Options): HealthApi => ({
   node: nodeHealth(options),
   cluster: clusterHealth(options),
   zfsStatus: async (node, pool, o) =>
@@ -251,7 +251,7 @@ export const thinPools = (data: unknown): ThinPool[] =>
 const share = (used: unknown, size: unknown) =>
   needed(number(used), 'usage') / (needed(number(size), 'size') || 1)
 
-export const certificates = (data: unknown): Certificate[] =>
+export const certificates = (data: unknown): NodeCertificate[] =>
   present(
     listOf(data).map((r) => {
       const [file, end] = [needed(filled(r.filename), 'file'), number(r.notafter)]

@@ -3,27 +3,28 @@
  * both at once and holds none while it waits, so that a slow node B cannot block A and no deadlock
  * is possible.
  */
-export type Claim = { name: string; max: number }
+export type SlotClaim = { name: string; max: number }
 
-export type Limit = {
+export type CallLimiter = {
   /**
    * Runs `work` as soon as every claim has a free slot. Rejects with the signal's reason if it is
    * aborted while waiting.
    */
-  run<T>(need: Need, signal: AbortSignal | undefined, work: () => Promise<T>): Promise<T>
+  run<T>(need: SlotRequest, signal: AbortSignal | undefined, work: () => Promise<T>): Promise<T>
 }
 
 /** `isBackground`: nobody waits for it, so it lets other calls go first. */
-export type Need = { claims: Claim[]; isBackground: boolean }
+export type SlotRequest = { claims: SlotClaim[]; isBackground: boolean }
 
-type Queued = Need & { go: () => void }
+type Queued = SlotRequest & { go: () => void }
 
-export const createLimit = (): Limit => {
+export const createLimit = (): CallLimiter => {
   const taken = new Map<string, number>()
   const queue = new Set<Queued>()
 
-  const fits = (claims: Claim[]) => claims.every(({ name, max }) => (taken.get(name) ?? 0) < max)
-  const count = (claims: Claim[], step: 1 | -1) => {
+  const fits = (claims: SlotClaim[]) =>
+    claims.every(({ name, max }) => (taken.get(name) ?? 0) < max)
+  const count = (claims: SlotClaim[], step: 1 | -1) => {
     for (const { name } of claims) {
       const now = (taken.get(name) ?? 0) + step
       if (now > 0) taken.set(name, now)
@@ -41,7 +42,7 @@ export const createLimit = (): Limit => {
       }
   }
 
-  const take = (need: Need, signal: AbortSignal | undefined) =>
+  const take = (need: SlotRequest, signal: AbortSignal | undefined) =>
     new Promise<void>((resolve, reject) => {
       if (signal?.aborted) return reject(signal.reason)
       const leave = () => {

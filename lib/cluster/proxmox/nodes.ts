@@ -19,9 +19,9 @@ import type {
   CertificateInfo,
   NodeConfig,
   NodeResource,
+  NodeService,
   NodeStatus,
-  Sample,
-  Service,
+  RrdSample,
   TaskRow,
   Timeframe,
   Write,
@@ -36,7 +36,7 @@ export type Interface = {
   gateway?: string | undefined
   ports: string[]
 }
-export type Disk = {
+export type PhysicalDisk = {
   path: string
   /** Bytes. */
   size?: number | undefined
@@ -59,10 +59,10 @@ export type Nodes = Storages & {
   /** Such as `Europe/Berlin`; undefined if it is not one that this program knows. */
   timeZone(node: string, options?: CallOptions): Promise<string | undefined>
   /** Any node can answer, even for a dead one. */
-  rrd(node: string, timeframe: Timeframe, options?: CallOptions): Promise<Sample[]>
-  services(node: string, options?: CallOptions): Promise<Service[]>
+  rrd(node: string, timeframe: Timeframe, options?: CallOptions): Promise<RrdSample[]>
+  services(node: string, options?: CallOptions): Promise<NodeService[]>
   /** The current state of one service, to check the result of an action. */
-  serviceState(node: string, service: string, options?: CallOptions): Promise<Service>
+  serviceState(node: string, service: string, options?: CallOptions): Promise<NodeService>
   service(
     node: string,
     service: string,
@@ -82,7 +82,7 @@ export type Nodes = Storages & {
   wake(node: string, options?: CallOptions): Promise<string>
   /** Lines of text. Needs Sys.Syslog. */
   journal(node: string, range?: JournalRange, options?: CallOptions): Promise<string[]>
-  disks(node: string, options?: CallOptions): Promise<Disk[]>
+  disks(node: string, options?: CallOptions): Promise<PhysicalDisk[]>
   /** The packages with a newer version. Needs Sys.Modify, so it uses the token for actions. */
   updates(node: string, o?: CallOptions): Promise<{ name: string; from?: string; to?: string }[]>
 }
@@ -188,7 +188,7 @@ export const nodeStatus = (data: unknown): NodeStatus => {
   }
 }
 
-export const services = (data: unknown): Service[] =>
+export const services = (data: unknown): NodeService[] =>
   sorted(
     rows(data).flatMap((r) => {
       const service = filled(r.service)
@@ -232,7 +232,7 @@ export const certificates = (data: unknown): CertificateInfo[] =>
     (c) => c.filename,
   )
 
-export const disks = (data: unknown): Disk[] =>
+export const disks = (data: unknown): PhysicalDisk[] =>
   sorted(
     rows(data).map((r) => {
       // Percentage of life LEFT (PVE/Diskmanage.pm: 100 − percentage used), or "N/A".

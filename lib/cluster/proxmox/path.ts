@@ -4,8 +4,8 @@
  */
 import { AppError } from '../../base/errors.ts'
 
-export type Value = string | number | boolean | string[] | null | undefined
-export type Params = Record<string, Value>
+export type ParamValue = string | number | boolean | string[] | null | undefined
+export type ProxmoxParams = Record<string, ParamValue>
 
 /**
  * `` path`/nodes/${node}/lxc/${vmid}/config` `` escapes the inserted values. Throws `invalid` for
@@ -50,7 +50,7 @@ export const isAnsweredByAnyNode = (checked: string): boolean =>
   /^\/nodes\/[^/]+(\/wakeonlan|(\/(lxc|qemu)\/\d+)?\/rrddata)?$/.test(checked)
 
 /** `a=1&b=x`, for a query or a form. */
-export const encode = (params: Params): string => {
+export const encode = (params: ProxmoxParams): string => {
   const form = new URLSearchParams()
   for (const [name, value] of Object.entries(params)) {
     if (value === undefined || value === null) continue

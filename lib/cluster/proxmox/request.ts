@@ -11,11 +11,18 @@ import { AppError } from '../../base/errors.ts'
 import { clean, type Log } from '../../base/log.ts'
 import { authorization } from './credentials.ts'
 import { filled, row, rows } from './decode.ts'
-import { type Answer, type Call, describeCall, errorOf, type Method, messageIn } from './errors.ts'
-import type { Entry, Failover } from './failover.ts'
-import type { Claim, Limit } from './limit.ts'
-import { checkedPath, encode, isAnsweredByAnyNode, nodeInPath, type Params } from './path.ts'
-import { type Exchange, type Fault, MAX_FORM, MAX_IN_FLIGHT } from './transport.ts'
+import {
+  describeCall,
+  errorOf,
+  type Method,
+  messageIn,
+  type ProxmoxCall,
+  type ProxmoxResponse,
+} from './errors.ts'
+import type { EntryNode, Failover } from './failover.ts'
+import type { CallLimiter, SlotClaim } from './limit.ts'
+import { checkedPath, encode, isAnsweredByAnyNode, nodeInPath, type ProxmoxParams } from './path.ts'
+import { MAX_FORM, MAX_IN_FLIGHT, type TransportFault, type TransportRequest } from './transport.ts'
 
 export type CallOptions = {
   /** The role whose token is used; `audit` for reads, `operate` for writes by default. */
@@ -30,16 +37,21 @@ export type CallOptions = {
 }
 
 /** The `data` of a response, and the `total` of paged lists. */
-export type Page = { data: unknown; total: number | undefined }
+export type PagedData = { data: unknown; total: number | undefined }
 
 export type Calls = {
-  page(method: Method, path: string, params?: Params, options?: CallOptions): Promise<Page>
-  read(path: string, params?: Params, options?: CallOptions): Promise<unknown>
+  page(
+    method: Method,
+    path: string,
+    params?: ProxmoxParams,
+    options?: CallOptions,
+  ): Promise<PagedData>
+  read(path: string, params?: ProxmoxParams, options?: CallOptions): Promise<unknown>
 }
 
 type Options = {
   failover: Failover
-  limit: Limit
+  limit: CallLimiter
   clock: Clock
   log: Log
   token: (role: TokenRole) => Token | undefined
@@ -108,8 +120,8 @@ export const createCalls = (options: Options): Calls => {
   }
 
   /** Tries the nodes in order until one answers. */
-  const ask = async (exchange: Exchange, path: string, options: CallOptions) => {
-    const faults: { entry: Entry; fault: Fault }[] = []
+  const ask = async (exchange: TransportRequest, path: string, options: CallOptions) => {
+    const faults: { entry: EntryNode; fault: TransportFault }[] = []
     const before = failover.current()
     const entries = entriesFor(options)
     const isForAnyNode = exchange.method === 'GET' && nodeInPath(path) === undefined
@@ -144,7 +156,7 @@ export const createCalls = (options: Options): Calls => {
   }
 
   /** A slow entry delays every alert. Nobody waits for the trial, so a firewall costs no time. */
-  const tryRival = async (slow: Entry, exchange: Exchange, took: number) => {
+  const tryRival = async (slow: EntryNode, exchange: TransportRequest, took: number) => {
     const rival = failover.rival()
     if (!rival) return
     const trial = { ...exchange, timeout: Math.round(took / 2) }
@@ -154,7 +166,7 @@ export const createCalls = (options: Options): Calls => {
     log.info('proxmox: changed to a faster node', { from: slow.host, to: rival.host })
   }
 
-  const entriesFor = ({ node, notNode }: CallOptions): Entry[] => {
+  const entriesFor = ({ node, notNode }: CallOptions): EntryNode[] => {
     if (node === undefined)
       return failover.order().filter((e) => e.name.toLowerCase() !== notNode?.toLowerCase())
     const entry = failover.named(node)
@@ -163,7 +175,7 @@ export const createCalls = (options: Options): Calls => {
   }
 
   /** Asks one node; a read is repeated once. */
-  const askOne = async (entry: Entry, exchange: Exchange, path: string) => {
+  const askOne = async (entry: EntryNode, exchange: TransportRequest, path: string) => {
     const claims = claimsOf(entry.name.toLowerCase(), nodeInPath(path)?.toLowerCase())
     const since = clock.monotonic()
     const send = () => sendWhenFree(claims, entry, exchange, since)
@@ -176,7 +188,12 @@ export const createCalls = (options: Options): Calls => {
   }
 
   /** Waits for a free slot, then sends. The wait counts towards the time limit. */
-  const sendWhenFree = async (claims: Claim[], entry: Entry, exchange: Exchange, since: number) => {
+  const sendWhenFree = async (
+    claims: SlotClaim[],
+    entry: EntryNode,
+    exchange: TransportRequest,
+    since: number,
+  ) => {
     if (isBackground)
       return limit.run({ claims, isBackground }, exchange.signal, () => entry.line.send(exchange))
     const left = () => Math.max(1, exchange.timeout - Math.floor(clock.monotonic() - since))
@@ -209,7 +226,7 @@ export const createCalls = (options: Options): Calls => {
  * Needs slots of the entry node and of the target node. One slot of the entry node is reserved for
  * calls about itself, because calls to others may hang.
  */
-const claimsOf = (entry: string, node: string | undefined): Claim[] => {
+const claimsOf = (entry: string, node: string | undefined): SlotClaim[] => {
   const own = { name: entry, max: MAX_IN_FLIGHT }
   if (node === undefined || node === entry) return [own]
   const through = { name: `through ${entry}`, max: MAX_IN_FLIGHT - 1 }
@@ -219,9 +236,9 @@ const claimsOf = (entry: string, node: string | undefined): Claim[] => {
 const exchangeOf = (
   method: Method,
   path: string,
-  params: Params,
-  rest: Pick<Exchange, 'headers' | 'timeout' | 'signal'>,
-): Exchange => {
+  params: ProxmoxParams,
+  rest: Pick<TransportRequest, 'headers' | 'timeout' | 'signal'>,
+): TransportRequest => {
   const coded = encode(params)
   // pveproxy answers GET and DELETE with a body with 501, so parameters go into the query.
   if (method === 'GET' || method === 'DELETE')
@@ -235,14 +252,14 @@ const exchangeOf = (
  * Whether the entry node itself failed. A late response about another node does not count: the
  * entry node waits up to 30 s for a dead one (measured).
  */
-const entryIsDead = (fault: Fault, path: string, entry: Entry) => {
+const entryIsDead = (fault: TransportFault, path: string, entry: EntryNode) => {
   if (fault.what === 'too-large' || (fault.what === 'timeout' && fault.isHurried)) return false
   if (fault.what !== 'timeout' || !fault.sent) return true
   const node = nodeInPath(path)
   return node === undefined || node.toLowerCase() === entry.name.toLowerCase()
 }
 
-const pageOf = (call: Call, answer: Answer): Page => {
+const pageOf = (call: ProxmoxCall, answer: ProxmoxResponse): PagedData => {
   const good = answer.status >= 200 && answer.status < 300
   if (good && answer.text.trim() === '') return { data: null, total: undefined }
   if (!good || answer.json === undefined) throw errorOf(call, answer)
@@ -253,14 +270,14 @@ const pageOf = (call: Call, answer: Answer): Page => {
 const stopped = (signal: AbortSignal | undefined) =>
   signal?.reason instanceof Error ? signal.reason : new AppError('timeout', 'The call was stopped.')
 
-const queueTimeout = ({ method, timeout }: Exchange, { host }: Entry) =>
+const queueTimeout = ({ method, timeout }: TransportRequest, { host }: EntryNode) =>
   new AppError(
     'timeout',
     `${method} was not sent: the calls before it to ${host} took ${timeout / 1000} s and more.`,
     { next: 'Nothing was changed. Try again in a few seconds.', details: { sent: 'no' } },
   )
 
-const lost = (exchange: Exchange, path: string, entry: Entry, fault: Fault) =>
+const lost = (exchange: TransportRequest, path: string, entry: EntryNode, fault: TransportFault) =>
   new AppError(
     'timeout',
     `The answer to ${describeCall({ method: exchange.method, path, host: entry.host })} was lost (${clean(fault.text)}). It may or may not have been done.`,
@@ -270,7 +287,7 @@ const lost = (exchange: Exchange, path: string, entry: Entry, fault: Fault) =>
 const unanswered = (
   method: Method,
   path: string,
-  faults: { entry: Entry; fault: Fault }[],
+  faults: { entry: EntryNode; fault: TransportFault }[],
   nodes: number,
 ) => {
   const certificateError = faults.find(({ fault }) => fault.error)?.fault.error

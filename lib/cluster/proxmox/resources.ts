@@ -10,8 +10,8 @@ import {
   filled,
   flag,
   number,
+  type ProxmoxRow,
   present,
-  type Row,
   rows,
   sorted,
   tags,
@@ -64,7 +64,7 @@ const byVmid = (guests: GuestResource[]): GuestResource[] => {
 export const nodeRows = (data: unknown): NodeResource[] =>
   sorted(present(rows(data).map(nodeRow)), (n) => n.node)
 
-const nodeRow = (r: Row): NodeResource | undefined => {
+const nodeRow = (r: ProxmoxRow): NodeResource | undefined => {
   const node = filled(r.node)
   if (!node) return undefined
   return {
@@ -82,7 +82,7 @@ const nodeRow = (r: Row): NodeResource | undefined => {
 }
 
 /** Also for the rows of `/nodes/{node}/lxc` and `/qemu`, which lack type and node. */
-export const guestRow = (r: Row): GuestResource | undefined => {
+export const guestRow = (r: ProxmoxRow): GuestResource | undefined => {
   const vmid = number(r.vmid)
   const node = filled(r.node)
   if (vmid === undefined || !node) return undefined
@@ -114,7 +114,7 @@ export const guestRow = (r: Row): GuestResource | undefined => {
 export const guestRows = (data: unknown, node: string, kind: GuestKind): GuestResource[] =>
   sorted(present(rows(data).map((r) => guestRow({ ...r, node, type: kind }))), (g) => g.vmid)
 
-const storageRow = (r: Row): StorageResource | undefined => {
+const storageRow = (r: ProxmoxRow): StorageResource | undefined => {
   const storage = filled(r.storage)
   const node = filled(r.node)
   if (!storage || !node) return undefined

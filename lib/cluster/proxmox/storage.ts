@@ -5,8 +5,8 @@ import {
   filled,
   flag,
   number,
+  type ProxmoxRow,
   present,
-  type Row,
   row,
   rows,
   sorted,
@@ -17,7 +17,14 @@ import type { ProveWritable } from './quorum/writable-cluster.ts'
 import type { CallOptions, Calls } from './request.ts'
 import { samples } from './samples.ts'
 import type { StartWrite } from './tasks/start-task.ts'
-import type { Sample, StorageContent, StorageRow, Timeframe, Write, WriteOptions } from './types.ts'
+import type {
+  RrdSample,
+  StorageContent,
+  StorageRow,
+  Timeframe,
+  Write,
+  WriteOptions,
+} from './types.ts'
 
 /** A template that can be downloaded. */
 export type Appliance = {
@@ -84,7 +91,7 @@ export type Storages = {
     storage: string,
     timeframe: Timeframe,
     options?: CallOptions,
-  ): Promise<Sample[]>
+  ): Promise<RrdSample[]>
   /** Downloaded container templates. */
   templates(node: string, storage: string, options?: CallOptions): Promise<StorageContent[]>
   /** Container templates that can be downloaded. */
@@ -164,7 +171,7 @@ export const storageRows = (data: unknown): StorageRow[] =>
   sorted(present(rows(data).map(storageRow)), (s) => s.storage)
 
 /** An inactive storage is listed with zeros, which are not real values. */
-const storageRow = (r: Row): StorageRow | undefined => {
+const storageRow = (r: ProxmoxRow): StorageRow | undefined => {
   const storage = filled(r.storage)
   if (!storage) return undefined
   const active = flag(r.active)

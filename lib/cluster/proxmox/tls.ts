@@ -6,7 +6,7 @@
 import { X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
 import tls from 'node:tls'
-import { CONNECT_ERRORS, fingerprintOf, type Place, parsePlace } from '../../base/address.ts'
+import { CONNECT_ERRORS, fingerprintOf, type HostAndPort, parsePlace } from '../../base/address.ts'
 import { type Clock, systemClock } from '../../base/clock.ts'
 import type { NodeAddress } from '../../base/config/connections.ts'
 import { AppError, messageOf } from '../../base/errors.ts'
@@ -18,7 +18,7 @@ import { clean } from '../../base/log.ts'
 export type Trust = { ca?: string | undefined; fingerprint?: string | undefined }
 
 /** Parses the address of a node. Throws `invalid`. */
-export const placeOf = (address: string): Place => {
+export const placeOf = (address: string): HostAndPort => {
   const place = parsePlace(address)
   if (place) return place
   throw new AppError('invalid', `"${clean(address)}" is not an address.`, {
@@ -26,13 +26,13 @@ export const placeOf = (address: string): Place => {
   })
 }
 
-export const formatPlace = ({ host, port }: Place): string =>
+export const formatPlace = ({ host, port }: HostAndPort): string =>
   `${isIP(host) === 6 ? `[${host}]` : host}:${port}`
 
 export { fingerprintOf }
 
 /** A certificate as shown by the set-up; `pem` can be stored as CA. */
-export type Certificate = {
+export type PresentedCertificate = {
   fingerprint: string
   subject: string
   issuer: string
@@ -45,17 +45,17 @@ export type Certificate = {
 }
 
 export type Learned = {
-  place: Place
-  leaf: Certificate
+  place: HostAndPort
+  leaf: PresentedCertificate
   /** Leaf first, as far as the node sent them. */
-  chain: Certificate[]
+  chain: PresentedCertificate[]
   /** The self-signed CA at the end of the chain, if the node sent it. */
   ca?: string | undefined
   /** An authority that this machine trusts has issued it for this host. */
   isVerified: boolean
 }
 
-const describe = (raw: Buffer): Certificate => {
+const describe = (raw: Buffer): PresentedCertificate => {
   const x = new X509Certificate(raw)
   return {
     fingerprint: x.fingerprint256,
@@ -69,8 +69,8 @@ const describe = (raw: Buffer): Certificate => {
   }
 }
 
-const chainOf = (socket: tls.TLSSocket): Certificate[] => {
-  const chain: Certificate[] = []
+const chainOf = (socket: tls.TLSSocket): PresentedCertificate[] => {
+  const chain: PresentedCertificate[] = []
   const seen = new Set<string>()
   let next: tls.DetailedPeerCertificate | undefined = socket.getPeerCertificate(true)
   while (next?.raw && !seen.has(next.fingerprint256)) {
@@ -91,7 +91,7 @@ export const contextFor = ({ ca, fingerprint }: Trust): tls.SecureContext =>
     ...(fingerprint === undefined ? ca && { ca } : { ca: [] }),
   })
 
-export type Opened = (error: Error | null, socket?: tls.TLSSocket) => void
+export type SocketCallback = (error: Error | null, socket?: tls.TLSSocket) => void
 
 /**
  * Opens a verified connection; a wrong certificate is an AppError `untrusted`. Sessions are never
@@ -100,9 +100,9 @@ export type Opened = (error: Error | null, socket?: tls.TLSSocket) => void
  */
 export const openTrusted = (
   node: NodeAddress,
-  place: Place,
+  place: HostAndPort,
   trust: Trust & { context: tls.SecureContext },
-  done: Opened,
+  done: SocketCallback,
 ): tls.TLSSocket => {
   // An unreadable fingerprint must match nothing, instead of falling back to a CA.
   const pin = trust.fingerprint === undefined ? undefined : fingerprintOf(trust.fingerprint)
@@ -119,7 +119,7 @@ export const openTrusted = (
         }),
   })
   let told = false
-  const tell: Opened = (error, opened) => {
+  const tell: SocketCallback = (error, opened) => {
     if (told) return
     told = true
     done(error, opened)
@@ -138,7 +138,7 @@ export const openTrusted = (
   return socket
 }
 
-const tlsOptions = ({ host, port }: Place) => ({
+const tlsOptions = ({ host, port }: HostAndPort) => ({
   host,
   port,
   // SNI allows only names (RFC 6066); Node warns about addresses.
@@ -152,7 +152,7 @@ const checkNames = (node: NodeAddress, host: string, cert: tls.PeerCertificate) 
   return wrong && tls.checkServerIdentity(node.name, cert) ? wrong : undefined
 }
 
-const wrongPin = (node: NodeAddress, place: Place, pin: string, shown: string | undefined) =>
+const wrongPin = (node: NodeAddress, place: HostAndPort, pin: string, shown: string | undefined) =>
   new AppError(
     'untrusted',
     `${node.name} (${formatPlace(place)}) shows another certificate than the accepted one: expected ${pin || 'an unreadable pin'}, got ${shown ?? 'none'}.`,

@@ -9,12 +9,12 @@ import { Agent, request as httpsRequest } from 'node:https'
 import type { SecureContext } from 'node:tls'
 import { promisify } from 'node:util'
 import { gunzip, inflate } from 'node:zlib'
-import type { Place } from '../../base/address.ts'
+import type { HostAndPort } from '../../base/address.ts'
 import type { Clock } from '../../base/clock.ts'
 import type { NodeAddress } from '../../base/config/connections.ts'
 import { AppError, messageOf } from '../../base/errors.ts'
 import { untrusted, verificationCode } from './certificate-errors.ts'
-import type { Answer, Method } from './errors.ts'
+import type { Method, ProxmoxResponse } from './errors.ts'
 import { contextFor, openTrusted, type Trust } from './tls.ts'
 
 /** Bytes. A poll of 800 guests is 0.4 MB; a task log of 50,000 lines is 5 MB. */
@@ -28,7 +28,7 @@ const CONNECT_MS = 5000
 /** Each node has three pvedaemon workers. */
 export const MAX_IN_FLIGHT = 3
 
-export type Exchange = {
+export type TransportRequest = {
   method: Method
   /** `/api2/json/…` with its query. */
   target: string
@@ -40,7 +40,7 @@ export type Exchange = {
   signal?: AbortSignal | undefined
 }
 
-export type Fault = {
+export type TransportFault = {
   what: 'unreachable' | 'reset' | 'timeout' | 'untrusted' | 'aborted' | 'too-large'
   /** The request may have reached the node. */
   sent: boolean
@@ -49,17 +49,24 @@ export type Fault = {
   /** Most of the time limit was spent before it was sent, so the node is not to blame. */
   isHurried?: boolean | undefined
 }
-export type Reply = { answer: Answer; fault?: undefined } | { fault: Fault; answer?: undefined }
+export type TransportReply =
+  | { answer: ProxmoxResponse; fault?: undefined }
+  | { fault: TransportFault; answer?: undefined }
 
-export type Line = {
+export type NodeTransport = {
   /** Opens a new verified connection for each request; for WebSockets. */
   agent: Agent
-  send(exchange: Exchange): Promise<Reply>
+  send(exchange: TransportRequest): Promise<TransportReply>
   close(): void
 }
 
 /** Closing it ends its requests, and closes sockets that are still being opened. */
-export const createLine = (node: NodeAddress, place: Place, trust: Trust, clock: Clock): Line => {
+export const createLine = (
+  node: NodeAddress,
+  place: HostAndPort,
+  trust: Trust,
+  clock: Clock,
+): NodeTransport => {
   const opening = new Set<() => void>()
   const closed = new AbortController()
   let context: SecureContext | undefined
@@ -120,20 +127,20 @@ const neverSent = new Set([
   'EADDRNOTAVAIL',
 ])
 
-type Route = { place: Place; agent: Agent; clock: Clock; closed: AbortSignal }
+type Route = { place: HostAndPort; agent: Agent; clock: Clock; closed: AbortSignal }
 
-const exchangeWith = ({ place, agent, clock, closed }: Route, exchange: Exchange) =>
-  new Promise<Reply>((resolve) => {
+const exchangeWith = ({ place, agent, clock, closed }: Route, exchange: TransportRequest) =>
+  new Promise<TransportReply>((resolve) => {
     const { method, target, headers, body, timeout, signal } = exchange
     let sent = false
-    let firstFault: Fault | undefined
-    const end = (reply: Reply) => {
+    let firstFault: TransportFault | undefined
+    const end = (reply: TransportReply) => {
       cancel()
       signal?.removeEventListener('abort', onAbort)
       closed.removeEventListener('abort', onAbort)
       resolve(reply)
     }
-    const giveUp = (what: Fault['what'], text: string) => {
+    const giveUp = (what: TransportFault['what'], text: string) => {
       firstFault ??= { what, sent, text }
       request.destroy()
       end({ fault: firstFault })
@@ -179,7 +186,7 @@ const exchangeWith = ({ place, agent, clock, closed }: Route, exchange: Exchange
     request.end(body)
   })
 
-const faultOf = (error: unknown, sent: boolean): Fault => {
+const faultOf = (error: unknown, sent: boolean): TransportFault => {
   if (error instanceof AppError)
     return {
       what: error.kind === 'untrusted' ? 'untrusted' : 'too-large',
@@ -206,7 +213,7 @@ const decompressors: Record<
 }
 
 /** Reads the whole response and parses JSON. Throws `failed` if it is too large. */
-const readAll = async (response: IncomingMessage): Promise<Answer> => {
+const readAll = async (response: IncomingMessage): Promise<ProxmoxResponse> => {
   const chunks: Buffer[] = []
   let size = 0
   for await (const chunk of response as AsyncIterable<Buffer>) {

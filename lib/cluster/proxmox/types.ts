@@ -114,7 +114,7 @@ export type TaskStatus = {
 export type LogLine = { n: number; t: string }
 
 /** The result of a write. */
-export type Outcome =
+export type WriteOutcome =
   | { result: 'ok'; upid?: Upid | undefined }
   | { result: 'warnings'; upid?: Upid | undefined; text: string }
   /**
@@ -125,7 +125,7 @@ export type Outcome =
 /** A started write. `outcome` never rejects, even if the node dies. */
 export type Write = {
   upid?: Upid | undefined
-  outcome: Promise<Outcome>
+  outcome: Promise<WriteOutcome>
 }
 
 export type WriteOptions = {
@@ -209,10 +209,10 @@ export type StorageContent = {
 }
 
 /** A row of rrddata; keys without a sample are missing. */
-export type Sample = { time: number } & Record<string, number | undefined>
+export type RrdSample = { time: number } & Record<string, number | undefined>
 export type Timeframe = 'hour' | 'day' | 'week' | 'month' | 'year'
 
-export type Service = {
+export type NodeService = {
   service: string
   name: string
   state: string
@@ -247,7 +247,7 @@ export type ClusterLogRow = {
   severity: number
   tag: string
 }
-export type Version = { version: string; release: string; major: number; minor: number }
+export type ProxmoxVersion = { version: string; release: string; major: number; minor: number }
 export type NodeConfig = { description?: string | undefined; wakeonlan?: string | undefined }
 export type CertificateInfo = {
   filename: string

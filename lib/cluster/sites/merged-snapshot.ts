@@ -1,6 +1,6 @@
 /** One snapshot of all sites, for screens and look-ups. Its names are refs; rules and tools never see it. */
 import { refIn, type SiteId } from '../../base/sites.ts'
-import type { ClusterSnapshot, Part, TaskState } from '../state/types.ts'
+import type { ClusterSnapshot, SourceStatus, TaskState } from '../state/types.ts'
 import type { Site } from './types.ts'
 
 type Rows = Pick<ClusterSnapshot, 'nodes' | 'guests' | 'storages' | 'tasks' | 'backups'>
@@ -29,7 +29,7 @@ const withRefs = (site: SiteId, rows: Rows): Rows => {
 }
 
 /** A list is current while any site answers; the rows of a silent site say so themselves. */
-const newest = (parts: Part[]): Part =>
+const newest = (parts: SourceStatus[]): SourceStatus =>
   parts.toSorted(
     (a, b) =>
       Number(a.failure !== undefined) - Number(b.failure !== undefined) ||

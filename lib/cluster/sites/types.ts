@@ -6,7 +6,7 @@ import type { BackupOwners } from '../backup-owners.ts'
 import type { Changes } from '../changes/changes.ts'
 import type { Cluster } from '../cluster.ts'
 import type { GuestAddresses } from '../guest-addresses.ts'
-import type { Inventory } from '../guest-inventory.ts'
+import type { GuestInventory } from '../guest-inventory.ts'
 import type { GuestUpdates } from '../guest-updates.ts'
 import type { Insides } from '../inside/types.ts'
 import type { VirtualHosts } from '../inside/virtual-hosts.ts'
@@ -27,7 +27,7 @@ export type Site = {
   cluster: Cluster
   owners: BackupOwners
   macs: Macs
-  inventory: Inventory
+  inventory: GuestInventory
   changes: Changes
   guestAddresses: GuestAddresses
   virtualHosts: VirtualHosts | undefined

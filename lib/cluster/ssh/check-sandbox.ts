@@ -10,12 +10,12 @@ export const SANDBOX_CHECK: readonly string[] = sandboxed([
 ])
 
 /** What a host lacks, as the end of a sentence, and how to fix it. */
-export type Missing = { why: string; next: string }
+export type SandboxLack = { why: string; next: string }
 
 const INSTALL = 'Install util-linux and perl there.'
 
 /** By the error text of Debian 12 and of busybox 1.36, most specific first. */
-const REASONS: readonly (readonly [RegExp, Missing])[] = [
+const REASONS: readonly (readonly [RegExp, SandboxLack])[] = [
   [/perl'?: No such file/, { why: 'perl is missing there', next: INSTALL }],
   [/setpriv: (?:No such file|unrecognized)/, { why: 'it has no complete setpriv', next: INSTALL }],
   [
@@ -36,7 +36,7 @@ const REASONS: readonly (readonly [RegExp, Missing])[] = [
 export const missingFor = ({
   code,
   stderr,
-}: Pick<ExecResult, 'code' | 'stderr'>): Missing | undefined =>
+}: Pick<ExecResult, 'code' | 'stderr'>): SandboxLack | undefined =>
   code === 0
     ? undefined
     : (REASONS.find(([pattern]) => pattern.test(stderr))?.[1] ?? {

@@ -10,9 +10,9 @@ import { AppError } from '../../base/errors.ts'
 /**
  * A string is a script for `sh`; a list is a program with its arguments, which no shell interprets.
  */
-export type Command = string | readonly string[]
+export type SshCommand = string | readonly string[]
 
-export type Env = Readonly<Record<string, string>>
+export type CommandEnv = Readonly<Record<string, string>>
 
 export type WrappedCommand = {
   /** The line to send. */
@@ -40,7 +40,7 @@ const prologue = (marker: string, limit: number) =>
 
 export type StartOptions = {
   timeoutMs: number
-  env?: Env | undefined
+  env?: CommandEnv | undefined
   /** The login shell is a POSIX one, so no extra `sh` is started; saves 0.6 of 4.4 ms. */
   isPosix?: boolean
 }
@@ -50,7 +50,7 @@ export type StartOptions = {
  * arguments; pass secrets through `input`. Throws `invalid` for arguments that no process can have.
  */
 export const wrapCommand = (
-  command: Command,
+  command: SshCommand,
   { timeoutMs, env = {}, isPosix = false }: StartOptions,
 ): WrappedCommand => {
   const marker = `jarvis-${randomBytes(6).toString('hex')}:`

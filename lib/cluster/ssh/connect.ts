@@ -9,7 +9,7 @@ import type { Clock } from '../../base/clock.ts'
 import type { SshHost } from '../../base/config/connections.ts'
 import { AppError } from '../../base/errors.ts'
 import { checkHostKey, type HostKey, hostKeyOf, type PinnedKey } from './host-keys.ts'
-import type { Credentials, Identity } from './identity.ts'
+import type { Credentials, SshIdentity } from './identity.ts'
 import { loadSsh2 } from './ssh2.ts'
 
 export type ConnectLimits = {
@@ -22,11 +22,11 @@ export type ConnectLimits = {
 
 /** Only the set-up logs in with a password, to install the key. */
 type Proof = Credentials | { password: string }
-export type Login = Pick<Identity, 'description'> & { credentials(): Promise<Proof> }
+export type ConnectLogin = Pick<SshIdentity, 'description'> & { credentials(): Promise<Proof> }
 
 export type ConnectOptions = {
   host: SshHost
-  identity: Login
+  identity: ConnectLogin
   pinned: () => PinnedKey | undefined
   clock: Clock
   limits: ConnectLimits
@@ -73,7 +73,7 @@ type Handshake = {
 }
 
 const handshake = async (
-  { host, clock, limits, identity }: Omit<ConnectOptions, 'identity'> & { identity?: Login },
+  { host, clock, limits, identity }: Omit<ConnectOptions, 'identity'> & { identity?: ConnectLogin },
   { credentials, preferred, verify }: Handshake,
 ): Promise<Client> => {
   const { Client } = await loadSsh2()
@@ -170,7 +170,11 @@ const socketErrors: Record<string, string> = {
   EPIPE: 'closed the connection before the login',
 }
 
-const toConnectError = (host: SshHost, identity: Login | undefined, error: unknown): AppError => {
+const toConnectError = (
+  host: SshHost,
+  identity: ConnectLogin | undefined,
+  error: unknown,
+): AppError => {
   if (error instanceof AppError) return error
   const { level, code, message } = error as Error & { level?: string; code?: string }
   if (level === 'client-authentication' || level === 'agent')

@@ -36,7 +36,7 @@ export type ExecResult = {
   durationMs: number
 }
 
-export type RunOptions = {
+export type CommandRunOptions = {
   clock: Clock
   timeoutMs: number
   signal?: AbortSignal | undefined
@@ -64,7 +64,7 @@ export const followCommand = (
   client: Client,
   channel: ClientChannel,
   { marker: mark }: WrappedCommand,
-  { clock, timeoutMs, signal, input, maxBytes }: RunOptions,
+  { clock, timeoutMs, signal, input, maxBytes }: CommandRunOptions,
   { onStuck, onShell }: Hooks,
 ): Promise<ExecResult> =>
   new Promise((resolve) => {
@@ -144,7 +144,7 @@ export const endLate = (
   client: Client,
   channel: ClientChannel,
   started: WrappedCommand,
-  options: RunOptions,
+  options: CommandRunOptions,
   hooks: Hooks,
 ): void =>
   void followCommand(client, channel, started, { ...options, signal: AbortSignal.abort() }, hooks)

@@ -13,7 +13,7 @@ import { loadSsh2 } from './ssh2.ts'
 /** The parsed key or the agent to log in with. */
 export type Credentials = { privateKey: ParsedKey } | { agent: string }
 
-export type Identity = {
+export type SshIdentity = {
   /** Throws `unauthorized` if the key cannot be used. */
   credentials(): Promise<Credentials>
   /**
@@ -29,7 +29,7 @@ export type Identity = {
  * Decrypting takes 0.1 s or more (bcrypt in JavaScript), so the key is cached until its file
  * changes.
  */
-export const createIdentity = (config: IdentityConfig): Identity => {
+export const createIdentity = (config: IdentityConfig): SshIdentity => {
   const { keyFile, passphraseFile, agent } = config
   let cached: { stamp: string; key: ParsedKey } | undefined
   const fromFile = async (file: string): Promise<Credentials> => {

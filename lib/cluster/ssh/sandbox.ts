@@ -4,7 +4,7 @@
  * keeps only what its rule names. The host needs unshare, setpriv, perl and Linux 5.12.
  */
 import type { AllowedStep } from '../../safety/commands/command-policy.ts'
-import type { Access } from '../../safety/commands/rule.ts'
+import type { SandboxAccess } from '../../safety/commands/rule.ts'
 import { quote } from './command.ts'
 
 /**
@@ -18,7 +18,10 @@ const NOBODY = 65_534
 const CAPABILITIES = ['dac_read_search', 'net_admin', 'net_raw', 'sys_resource', 'syslog'] as const
 
 /** Groups that may read these files. Hosts without a group just do not have it. */
-const GROUPS: Partial<Record<Access, string>> = { logs: 'adm systemd-journal', cluster: 'www-data' }
+const GROUPS: Partial<Record<SandboxAccess, string>> = {
+  logs: 'adm systemd-journal',
+  cluster: 'www-data',
+}
 
 /** Files of /run that programs read: journal, sessions, descriptions of devices. No sockets. */
 const FILES =
@@ -96,8 +99,8 @@ const program = ({ args, redirects }: AllowedStep): string[] =>
     ? ['sh', '-c', ['exec', ...args.map((a) => a.written), ...redirects].join(' ')]
     : args.map((a) => a.value)
 
-const enter = (access: readonly Access[]): string[] => {
-  const has = (name: Access) => access.includes(name)
+const enter = (access: readonly SandboxAccess[]): string[] => {
+  const has = (name: SandboxAccess) => access.includes(name)
   const visible = has('run') ? 'all' : has('services') ? `${FILES} ${SERVICES}` : FILES
   const groups = access.flatMap((name) => GROUPS[name] ?? []).join(' ')
   const kept = ['-all', ...CAPABILITIES.filter(has).map((name) => `+${name}`)].join(',')

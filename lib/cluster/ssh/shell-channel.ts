@@ -5,7 +5,7 @@ import type { Clock } from '../../base/clock.ts'
 import { AppError, messageOf } from '../../base/errors.ts'
 import type { Log } from '../../base/log.ts'
 import { ConnectionLost, NoAnswer, NotStarted, openChannel } from './channel.ts'
-import { type Command, type Env, isPosixShell, wrapCommand } from './command.ts'
+import { type CommandEnv, isPosixShell, type SshCommand, wrapCommand } from './command.ts'
 import { createSlots } from './concurrency.ts'
 import {
   type ConnectionState,
@@ -13,15 +13,15 @@ import {
   type SharedConnection,
 } from './connection.ts'
 import {
+  type CommandRunOptions,
   type ExecResult,
   endLate,
   followCommand,
   type Hooks,
-  type RunOptions,
   unknownResult,
 } from './exec.ts'
 import type { ExecOptions, Pty, PtyEnd, PtyOptions } from './ssh.ts'
-import { readLines, type Stream, type StreamOptions } from './stream.ts'
+import { readLines, type SshStreamOptions, type Stream } from './stream.ts'
 import { createTunnels } from './tunnels.ts'
 
 export type HostLimits = {
@@ -45,8 +45,8 @@ export type HostConnectionOptions = {
 }
 
 export type HostConnection = {
-  exec(command: Command, options: ExecOptions): Promise<ExecResult>
-  follow(command: Command, options: StreamOptions): Promise<Stream>
+  exec(command: SshCommand, options: ExecOptions): Promise<ExecResult>
+  follow(command: SshCommand, options: SshStreamOptions): Promise<Stream>
   pty(options: PtyOptions): Promise<Pty>
   tunnel(port: number, signal: AbortSignal): Promise<Duplex>
   resetFailures(): void
@@ -94,7 +94,7 @@ export const createHostConnection = ({
     for (const stream of streams) stream.close()
   }
 
-  const run = async (command: Command, env: Env | undefined, how: RunOptions) => {
+  const run = async (command: SshCommand, env: CommandEnv | undefined, how: CommandRunOptions) => {
     for (let attempt = 1; ; attempt++) {
       const client = await commands.client()
       const { timeoutMs } = how

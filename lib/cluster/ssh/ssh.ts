@@ -9,16 +9,16 @@ import type { Clock } from '../../base/clock.ts'
 import type { SshHost } from '../../base/config/connections.ts'
 import type { Db } from '../../base/db/db.ts'
 import type { Log } from '../../base/log.ts'
-import type { Command, Env } from './command.ts'
+import type { CommandEnv, SshCommand } from './command.ts'
 import { createSlots } from './concurrency.ts'
 import { type ConnectLimits, connect, readHostKey } from './connect.ts'
 import type { ConnectionState } from './connection.ts'
 import type { ExecResult } from './exec.ts'
 import { createHostKeys, type HostKey, type PinnedKey } from './host-keys.ts'
 import { findHost } from './hosts.ts'
-import type { Identity } from './identity.ts'
+import type { SshIdentity } from './identity.ts'
 import { createHostConnection, type HostConnection, type HostLimits } from './shell-channel.ts'
-import type { Stream, StreamOptions } from './stream.ts'
+import type { SshStreamOptions, Stream } from './stream.ts'
 
 export type ExecOptions = {
   /** From the start of the command, in ms; default 30 s. */
@@ -29,7 +29,7 @@ export type ExecOptions = {
   /** Written to standard input, which is then closed. Use it for secrets. */
   input?: string | Uint8Array
   /** No secrets: every user of the host can read them. */
-  env?: Env
+  env?: CommandEnv
   /** Logs in anew for this command, instead of using the shared connection. */
   isFresh?: boolean
 }
@@ -73,12 +73,12 @@ export type Ssh = {
    * not be started: `not-found`, `unreachable`, `timeout`, `untrusted`, `unauthorized`, `busy` or
    * `invalid`.
    */
-  exec(host: string, command: Command, options?: ExecOptions): Promise<ExecResult>
+  exec(host: string, command: SshCommand, options?: ExecOptions): Promise<ExecResult>
   /**
    * Starts a command that runs on, on the connection of commands. It takes none of their places, and
    * does not count as running. Throws like `exec`.
    */
-  follow(host: string, command: Command, options: StreamOptions): Promise<Stream>
+  follow(host: string, command: SshCommand, options: SshStreamOptions): Promise<Stream>
   /** Opens a terminal on a connection separate from commands. Throws like `exec`. */
   pty(host: string, options: PtyOptions): Promise<Pty>
   /**
@@ -86,7 +86,7 @@ export type Ssh = {
    * like `exec`, and `failed` if nothing listens.
    */
   tunnel(host: string, port: number, signal: AbortSignal): Promise<Duplex>
-  publicKeys: Identity['publicKeys']
+  publicKeys: SshIdentity['publicKeys']
   host(name: string): SshHost
   hosts(): SshHost[]
   /** The current host key and the accepted one; trusts nothing. */
@@ -105,7 +105,7 @@ export type SshLimits = ConnectLimits & HostLimits & { coldConnects: number }
 export type SshOptions = {
   /** Called each time, because hosts can change. */
   hosts: () => readonly SshHost[]
-  identity: Identity
+  identity: SshIdentity
   db: Db
   clock: Clock
   log: Log

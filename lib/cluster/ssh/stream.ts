@@ -2,7 +2,7 @@
 import type { Client, ClientChannel } from 'ssh2'
 import { createStartReader } from './command.ts'
 
-export type StreamOptions = {
+export type SshStreamOptions = {
   /** The host ends the command after this time (ms), even if this server is gone. */
   lifetimeMs: number
   /** Must not throw. */
@@ -23,7 +23,7 @@ export const readLines = (
   client: Client,
   channel: ClientChannel,
   marker: string,
-  onLine: StreamOptions['onLine'],
+  onLine: SshStreamOptions['onLine'],
 ): Stream => {
   const start = createStartReader(marker)
   let unfinished = ''

@@ -2,17 +2,23 @@
 
 import { type CalendarEvent, parseCalendarEvent } from '../../base/calendar-event.ts'
 import { days, hours, isWithin, minutes } from '../../base/clock.ts'
-import type { BackupReading, Readings } from '../poll/readings.ts'
+import type { BackupReading, PollReadings } from '../poll/readings.ts'
 import { canTake, includes } from '../proxmox/backup-jobs.ts'
 import { held } from '../proxmox/rights.ts'
 import type { BackupJob, Vmid } from '../proxmox/types.ts'
 import type { KnownJobs, LastKnown } from './last-known.ts'
-import type { BackupState, GuestState, JobState, RestorePoint, TaskState } from './types.ts'
+import type {
+  BackupJobCoverage,
+  BackupState,
+  GuestState,
+  RestorePoint,
+  TaskState,
+} from './types.ts'
 
 /** How long after its time a run may begin. A run that has begun may take as long as it needs. */
 const GRACE_MS = hours(1)
 
-export type JobScene = Pick<Readings, 'memory' | 'clocks' | 'backupPermissions'> & {
+export type JobScene = Pick<PollReadings, 'memory' | 'clocks' | 'backupPermissions'> & {
   reading: BackupReading
   /** Those of type `vzdump`. */
   runs: readonly TaskState[]
@@ -23,7 +29,7 @@ type Verdict = {
   guest: GuestState
   known: KnownJobs | undefined
   at: number
-  state: JobState | undefined
+  state: BackupJobCoverage | undefined
 }
 const verdicts = new WeakMap<BackupReading, Map<Vmid, Verdict>>()
 /** Judging 800 guests takes over 1 ms, too much for each poll. */
@@ -34,7 +40,7 @@ export const jobState = (
   guest: GuestState,
   points: readonly RestorePoint[],
   scene: JobScene,
-): JobState | undefined => {
+): BackupJobCoverage | undefined => {
   const { reading, memory, now } = scene
   const ofReading = verdicts.get(reading) ?? new Map<Vmid, Verdict>()
   verdicts.set(reading, ofReading)
@@ -59,11 +65,11 @@ const judge = (
   guest: GuestState,
   points: readonly RestorePoint[],
   scene: JobScene,
-): JobState | undefined => {
+): BackupJobCoverage | undefined => {
   const jobs = jobsOf(guest, scene.reading)
   if (!jobs) return undefined
   const enabled = jobs.filter((job) => job.enabled)
-  const state: JobState = {
+  const state: BackupJobCoverage = {
     keys: enabled.map(keyOfJob),
     switchedOff: jobs.filter((job) => !job.enabled).map(({ id }) => id),
     isOff: jobs.length > 0 && enabled.length === 0,
@@ -196,7 +202,7 @@ const dropoutOf = (
   guest: GuestState,
   points: readonly RestorePoint[],
   { reading, memory, now }: JobScene,
-): JobState['dropout'] => {
+): BackupJobCoverage['dropout'] => {
   const own = points.filter(({ isByJarvis }) => !isByJarvis)
   const [last] = own
   if (!last) return undefined

@@ -1,8 +1,8 @@
 /** The backups of each guest. */
 
-import type { Owner } from '../../base/ownership.ts'
+import type { Ownership } from '../../base/ownership.ts'
 import type { BackupOwners } from '../backup-owners.ts'
-import type { Readings } from '../poll/readings.ts'
+import type { PollReadings } from '../poll/readings.ts'
 import { FOR_REHEARSAL, isSavedState, isUnfinished } from '../proxmox/storage.ts'
 import type { StorageContent, Vmid } from '../proxmox/types.ts'
 import { findExclusions, type JobScene, jobState } from './backup-jobs.ts'
@@ -29,7 +29,7 @@ type Listed = { row: StorageContent; where: string }
 /** One row per guest, and per template that has a backup; empty until the storages were read. */
 export const backupStates = (
   previous: ClusterSnapshot,
-  { backups, resources, memory, clocks, backupPermissions, owners }: Readings,
+  { backups, resources, memory, clocks, backupPermissions, owners }: PollReadings,
   guests: GuestState[],
   tasks: readonly TaskState[] = [],
   now = 0,
@@ -77,7 +77,7 @@ export const backupStates = (
   return guests.filter(({ vmid, template }) => !template || found.has(vmid)).map(stateOf)
 }
 
-export const deletedGuests = ({ backups }: Readings, guests: GuestState[]): DeletedGuest[] => {
+export const deletedGuests = ({ backups }: PollReadings, guests: GuestState[]): DeletedGuest[] => {
   if (!backups.value) return []
   const present = new Set(guests.map(({ vmid }) => vmid))
   return [...byGuest(backups.value.files)].flatMap(([vmid, listed]) => {
@@ -115,7 +115,7 @@ const ownBackups = (listed: Listed[], guest?: GuestState, owners?: BackupOwners)
   return summary
 }
 
-const summarise = (listed: Listed[], whose: (row: StorageContent) => Owner): GuestBackups => {
+const summarise = (listed: Listed[], whose: (row: StorageContent) => Ownership): GuestBackups => {
   const own: GuestBackups = { count: 0, points: [], foreign: 0 }
   for (const { row, where } of listed) {
     const owner = whose(row)

@@ -3,7 +3,7 @@
  * snapshot.
  */
 import { isFresh } from '../../base/clock.ts'
-import type { Reading, Readings } from '../poll/readings.ts'
+import type { PollReading, PollReadings } from '../poll/readings.ts'
 import { grantInstruction } from '../proxmox/grants.ts'
 import { held, holds } from '../proxmox/rights.ts'
 import type { Permissions } from '../proxmox/types.ts'
@@ -12,11 +12,11 @@ import { guestStates } from './guests.ts'
 import { nodeStates } from './nodes.ts'
 import { storageStates } from './storages.ts'
 import { taskStates } from './tasks.ts'
-import type { ClusterSnapshot, ClusterState, Part } from './types.ts'
+import type { ClusterSnapshot, ClusterState, SourceStatus } from './types.ts'
 import { countVotes } from './votes.ts'
 
 /** The snapshot before anything was read. */
-export const emptySnapshot = (readings: Readings, now: number): ClusterSnapshot => ({
+export const emptySnapshot = (readings: PollReadings, now: number): ClusterSnapshot => ({
   version: 0,
   now,
   parts: partsOf(readings),
@@ -34,7 +34,7 @@ export const emptySnapshot = (readings: Readings, now: number): ClusterSnapshot 
  */
 export const readSnapshot = (
   previous: ClusterSnapshot,
-  readings: Readings,
+  readings: PollReadings,
   now: number,
 ): ClusterSnapshot => {
   const nodes = nodeStates(previous, readings, now)
@@ -54,7 +54,7 @@ export const readSnapshot = (
   }
 }
 
-const clusterState = (readings: Readings, now: number): ClusterState => {
+const clusterState = (readings: PollReadings, now: number): ClusterState => {
   const { status, entry } = readings
   if (!status.value) return { standalone: false, entry }
   const { cluster } = status.value
@@ -69,7 +69,7 @@ const clusterState = (readings: Readings, now: number): ClusterState => {
   }
 }
 
-const partsOf = (readings: Readings): ClusterSnapshot['parts'] => ({
+const partsOf = (readings: PollReadings): ClusterSnapshot['parts'] => ({
   resources: part(readings.resources),
   guests: partWithPermissions(readings.resources, readings, missingForGuests),
   storages: partWithPermissions(readings.resources, readings, missingForStorages),
@@ -80,16 +80,20 @@ const partsOf = (readings: Readings): ClusterSnapshot['parts'] => ({
   temperatures: part(readings.temperatures),
 })
 
-const part = ({ at, failure, limit }: Reading<unknown>): Part => ({ at, failure, limit })
+const part = ({ at, failure, limit }: PollReading<unknown>): SourceStatus => ({
+  at,
+  failure,
+  limit,
+})
 
 /**
  * Proxmox answers 200 with an incomplete list if permissions are missing; report that as a failure.
  */
 const partWithPermissions = (
-  reading: Reading<unknown>,
-  readings: Readings,
-  missing: (r: Readings) => MissingPermission | undefined,
-): Part => {
+  reading: PollReading<unknown>,
+  readings: PollReadings,
+  missing: (r: PollReadings) => MissingPermission | undefined,
+): SourceStatus => {
   if ((reading.failure && !reading.failure.storages) || reading.value === undefined)
     return part(reading)
   const found = missing(readings)
@@ -102,10 +106,10 @@ const partWithPermissions = (
 
 type MissingPermission = { text: string; next: string }
 
-const missingForGuests = ({ permissions, tokens }: Readings): MissingPermission | undefined =>
+const missingForGuests = ({ permissions, tokens }: PollReadings): MissingPermission | undefined =>
   permissions && missingPermission('guests', permissions, '/vms', 'VM.Audit', tokens.audit)
 
-const missingForStorages = ({ permissions, tokens }: Readings): MissingPermission | undefined =>
+const missingForStorages = ({ permissions, tokens }: PollReadings): MissingPermission | undefined =>
   permissions &&
   missingPermission('storages', permissions, '/storage', 'Datastore.Audit', tokens.audit)
 
@@ -134,7 +138,7 @@ const missingPermission = (
 const missingForTasks = ({
   permissions,
   tokens: { audit: id },
-}: Readings): MissingPermission | undefined =>
+}: PollReadings): MissingPermission | undefined =>
   permissions && !holds(permissions, '/', 'Sys.Audit')
     ? {
         text: 'The token may not see the tasks of other users (Sys.Audit on / is missing).',
@@ -153,7 +157,7 @@ const missingForTasks = ({
 const missingForBackups = ({
   backupPermissions,
   tokens,
-}: Readings): MissingPermission | undefined => {
+}: PollReadings): MissingPermission | undefined => {
   if (!backupPermissions || held(backupPermissions, '/vms', 'VM.Backup') !== 'no') return undefined
   const id = tokens.operate ?? tokens.audit
   return {

@@ -5,7 +5,7 @@
 
 import type { GuestCondition } from '../../base/conditions.ts'
 import { statusOf } from '../poll/direct-states.ts'
-import type { Net, Readings } from '../poll/readings.ts'
+import type { Net, PollReadings } from '../poll/readings.ts'
 import type { GuestResource, Vmid } from '../proxmox/types.ts'
 import { useOf } from './nodes.ts'
 import type { ClusterSnapshot, GuestState, NodeState } from './types.ts'
@@ -16,7 +16,7 @@ const NOTABLE_IO_WAIT = 0.05
 /** Every guest of the last successful poll, sorted by vmid. */
 export const guestStates = (
   previous: ClusterSnapshot,
-  readings: Readings,
+  readings: PollReadings,
   nodes: NodeState[],
   now: number,
 ): GuestState[] => {
@@ -46,7 +46,7 @@ const guestState = (
   row: GuestResource,
   before: GuestState | undefined,
   node: Pick<NodeState, 'reach' | 'justBack' | 'ioWait' | 'answersSsh' | 'uptime'> | undefined,
-  readings: Readings,
+  readings: PollReadings,
   now: number,
 ): GuestState => {
   const reach = node?.reach
@@ -100,7 +100,7 @@ const guestState = (
 const estimateUptime = (
   { uptime }: GuestResource,
   ofNode: number | undefined,
-  { resources: { at } }: Readings,
+  { resources: { at } }: PollReadings,
   now: number,
 ): number | undefined =>
   uptime && at ? Math.min(uptime + Math.round((now - at) / 1000), ofNode ?? Infinity) : ofNode
@@ -132,7 +132,7 @@ const sinceOf = (
   row: GuestResource,
   before: GuestState | undefined,
   condition: GuestCondition,
-  { memory }: Readings,
+  { memory }: PollReadings,
   now: number,
 ): number => {
   if (before?.condition === condition) return before.since

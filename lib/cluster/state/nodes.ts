@@ -1,7 +1,7 @@
 /** State of each node: reachability from `/cluster/status`, load from its resource row. */
 import { isFresh } from '../../base/clock.ts'
-import type { Reach } from '../../base/conditions.ts'
-import type { Readings } from '../poll/readings.ts'
+import type { NodeReach } from '../../base/conditions.ts'
+import type { PollReadings } from '../poll/readings.ts'
 import type { Checkup } from '../probes/checkup/parse.ts'
 import { grantInstruction } from '../proxmox/grants.ts'
 import { holds } from '../proxmox/rights.ts'
@@ -16,7 +16,7 @@ const RATES_LIMIT_MS = 200_000
 /** Every node, in the order of the configuration, then by name. */
 export const nodeStates = (
   previous: ClusterSnapshot,
-  readings: Readings,
+  readings: PollReadings,
   now: number,
 ): NodeState[] => {
   const rows = new Map(readings.resources.value?.nodes.map((row) => [row.node, row]))
@@ -75,8 +75,8 @@ const CHECKUP_LIMIT_MS = 75_000
 /** Returns the check-up that takes the place of the API. An owner who revokes the token means to lock Jarvis out. */
 const findStandIn = (
   name: string,
-  reach: Reach,
-  { checkups, resources }: Readings,
+  reach: NodeReach,
+  { checkups, resources }: PollReadings,
   now: number,
 ): (Checkup & { at: number }) | undefined => {
   const checkup = checkups.get(name)
@@ -91,7 +91,7 @@ const findStandIn = (
 const SILENT_MS = 35_000
 const SILENT_WITH_TASK_MS = 180_000
 
-const isSilent = (name: string, { nodeReports, resources, tasks }: Readings): boolean => {
+const isSilent = (name: string, { nodeReports, resources, tasks }: PollReadings): boolean => {
   const report = nodeReports.get(name)
   if (report?.uptime === undefined || report.isOld) return false
   const silence = (resources.at ?? 0) - report.at
@@ -104,7 +104,7 @@ const isSilent = (name: string, { nodeReports, resources, tasks }: Readings): bo
 }
 
 /** Until the cluster has answered, the configured nodes are listed as unknown. */
-const namesOf = ({ resources, status, nodes }: Readings): string[] => {
+const namesOf = ({ resources, status, nodes }: PollReadings): string[] => {
   const seen = new Set<string>()
   for (const row of resources.value?.nodes ?? []) seen.add(row.node)
   for (const member of status.value?.nodes ?? []) seen.add(member.name)
@@ -117,9 +117,9 @@ const namesOf = ({ resources, status, nodes }: Readings): string[] => {
 const reachOf = (
   row: NodeResource | undefined,
   member: ClusterNode | undefined,
-  { status, resources }: Readings,
+  { status, resources }: PollReadings,
   now: number,
-): Reach => {
+): NodeReach => {
   if (member && isFresh(status, now)) return member.online ? 'online' : 'offline'
   if (row && isFresh(resources, now)) return row.status
   return 'unknown'
@@ -128,9 +128,9 @@ const reachOf = (
 const sinceOf = (
   before: NodeState | undefined,
   name: string,
-  reach: Reach,
+  reach: NodeReach,
   row: NodeResource | undefined,
-  { memory }: Readings,
+  { memory }: PollReadings,
   now: number,
 ): number => {
   if (before?.reach === reach) return before.since
@@ -142,27 +142,27 @@ const sinceOf = (
 /** Nodes that the token may not read are listed without load values (Proxmox VE 9.2). */
 const hasPermission = (
   name: string,
-  reach: Reach,
+  reach: NodeReach,
   row: NodeResource | undefined,
-  { permissions }: Readings,
+  { permissions }: PollReadings,
 ) => {
   if (permissions) return holds(permissions, `/nodes/${name}`, 'Sys.Audit')
   return !row || reach !== 'online' || row.maxcpu !== undefined || row.maxmem !== undefined
 }
 
-const grantFor = (name: string, { tokens: { audit: id } }: Readings) =>
+const grantFor = (name: string, { tokens: { audit: id } }: PollReadings) =>
   grantInstruction(
     { path: `/nodes/${name}`, privileges: ['Sys.Audit'] },
     { role: 'audit', token: id ? { id } : undefined },
   )
 
-const ratesOf = (name: string, { nodeRates }: Readings, now: number) => {
+const ratesOf = (name: string, { nodeRates }: PollReadings, now: number) => {
   const rates = nodeRates.get(name)
   return rates && isFresh({ at: rates.at, limit: RATES_LIMIT_MS }, now) ? rates : undefined
 }
 
 /** Temperatures are dropped after three missed readings. */
-const temperaturesOf = (name: string, { temperatures }: Readings, now: number) => {
+const temperaturesOf = (name: string, { temperatures }: PollReadings, now: number) => {
   const read = temperatures.value?.get(name)
   return read && isFresh({ at: read.at, limit: temperatures.limit }, now) ? read : undefined
 }

@@ -1,5 +1,5 @@
 /** What rules know of the past of guests, nodes and tasks. The stores of lib/incidents/ keep it. */
-import { backupResultsIn, type Reason, reasonIn } from '../../base/failures/reasons.ts'
+import { backupResultsIn, type FailureReason, reasonIn } from '../../base/failures/reasons.ts'
 import type { Upid, Vmid } from '../proxmox/types.ts'
 
 /**
@@ -46,11 +46,11 @@ export type NodeBoot = {
 }
 
 export type TaskReport = {
-  reason: Reason
+  reason: FailureReason
   /** apt fetched nothing from a repository. That is only a warning for it, so the task ends with OK. */
   isIncomplete: boolean
   /** Of a backup: each guest that it reached, with the reason if it failed. */
-  guests: ReadonlyMap<Vmid, Reason | undefined>
+  guests: ReadonlyMap<Vmid, FailureReason | undefined>
 }
 
 export const reportOf = (lines: readonly string[]): TaskReport => ({

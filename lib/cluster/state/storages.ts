@@ -4,9 +4,9 @@
  */
 
 import { isFresh } from '../../base/clock.ts'
-import type { Reach } from '../../base/conditions.ts'
+import type { NodeReach } from '../../base/conditions.ts'
 import { daysUntilFull } from '../history/forecast.ts'
-import type { Readings } from '../poll/readings.ts'
+import type { PollReadings } from '../poll/readings.ts'
 import type { StorageResource, StorageRow } from '../proxmox/types.ts'
 import { useOf } from './nodes.ts'
 import type { NodeState, StorageState } from './types.ts'
@@ -14,7 +14,7 @@ import type { NodeState, StorageState } from './types.ts'
 type StorageOnNode = {
   row: StorageResource
   detail: StorageRow | undefined
-  reach: Reach
+  reach: NodeReach
   isAsleep: boolean
 }
 
@@ -24,7 +24,7 @@ export const storageId = (s: { storage: string; node: string; shared: boolean })
 
 /** Every storage, sorted by id. */
 export const storageStates = (
-  readings: Readings,
+  readings: PollReadings,
   nodes: NodeState[],
   now: number,
 ): StorageState[] => {
@@ -47,7 +47,7 @@ export const storageStates = (
     .sort((a, b) => (a.id < b.id ? -1 : 1))
 }
 
-const detailOf = (row: StorageResource, { storage }: Readings, now: number) =>
+const detailOf = (row: StorageResource, { storage }: PollReadings, now: number) =>
   isFresh(storage, now)
     ? storage.value?.get(row.node)?.find((d) => d.storage === row.storage)
     : undefined

@@ -1,11 +1,14 @@
 /** Outcome of each task. */
 
-import type { Readings } from '../poll/readings.ts'
+import type { PollReadings } from '../poll/readings.ts'
 import type { TaskRow } from '../proxmox/types.ts'
 import type { ClusterSnapshot, TaskState } from './types.ts'
 
 /** Running tasks first, then the newest. Returns the same array if nothing was read since. */
-export const taskStates = (previous: ClusterSnapshot, { tasks, clocks }: Readings): TaskState[] => {
+export const taskStates = (
+  previous: ClusterSnapshot,
+  { tasks, clocks }: PollReadings,
+): TaskState[] => {
   if (!tasks.value) return []
   const known = statesOf.get(tasks.value)
   const states =
@@ -15,7 +18,7 @@ export const taskStates = (previous: ClusterSnapshot, { tasks, clocks }: Reading
   statesOf.set(tasks.value, { clocks, states })
   return states === previous.tasks ? previous.tasks : states
 }
-const statesOf = new WeakMap<TaskRow[], { clocks: Readings['clocks']; states: TaskState[] }>()
+const statesOf = new WeakMap<TaskRow[], { clocks: PollReadings['clocks']; states: TaskState[] }>()
 
 /** `clockOffset`: how far the clock of its node is ahead of ours (ms). */
 export const taskState = (row: TaskRow, clockOffset: number): TaskState => {

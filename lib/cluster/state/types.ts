@@ -3,20 +3,20 @@
  * since 1970 for points in time.
  */
 
-import type { GuestCondition, GuestKind, PlannedDown, Reach } from '../../base/conditions.ts'
+import type { GuestCondition, GuestKind, NodeReach, PlannedDown } from '../../base/conditions.ts'
 import type { SiteId } from '../../base/sites.ts'
 import type { Upid, Vmid } from '../proxmox/types.ts'
 
 /** Status of one source. `at`: last successful read; undefined = none yet. */
-export type Part = {
+export type SourceStatus = {
   at?: number | undefined
   /** Why the last attempt failed; undefined = it succeeded. */
-  failure?: Failure | undefined
+  failure?: PollFailure | undefined
   /** Milliseconds until a reading is stale. */
   limit: number
 }
 
-export type Failure = {
+export type PollFailure = {
   kind: 'unreachable' | 'unauthorized' | 'forbidden' | 'untrusted' | 'failed'
   text: string
   next?: string | undefined
@@ -33,15 +33,15 @@ export type ClusterSnapshot = {
   version: number
   now: number
   parts: {
-    resources: Part
+    resources: SourceStatus
     /** From the same reading as `resources`, with failures for missing permissions. */
-    guests: Part
-    storages: Part
-    status: Part
-    tasks: Part
-    storage: Part
-    backups: Part
-    temperatures: Part
+    guests: SourceStatus
+    storages: SourceStatus
+    status: SourceStatus
+    tasks: SourceStatus
+    storage: SourceStatus
+    backups: SourceStatus
+    temperatures: SourceStatus
   }
   /** With several sites, that of the first; `clusterOf` finds the one of a row. */
   cluster: ClusterState
@@ -86,7 +86,7 @@ export type NodeState = InSite & {
   name: string
   aliases: string[]
   address?: string | undefined
-  reach: Reach
+  reach: NodeReach
   /** The API tells nothing current about it, but it answers over SSH. */
   answersSsh?: true | undefined
   /** It `answersSsh`, and has shown there that it belongs to no cluster. */
@@ -237,7 +237,7 @@ export type RestorePoint = {
 }
 
 /** What the backup jobs of Proxmox do for one guest. */
-export type JobState = {
+export type BackupJobCoverage = {
   /** For a guest without a job, this many jobs could take it. */
   candidates?: number | undefined
   /** One for each enabled job that includes it. */
@@ -278,7 +278,7 @@ export type BackupState = InSite & {
   count: number
   /** Not part of any backup job. */
   uncovered: boolean
-  job?: JobState
+  job?: BackupJobCoverage
   /** The guest is newer than the last reading of the backup jobs, or its pool is hidden. */
   isJobUnknown?: true
   /** A backup storage of its node could not be listed, so there may be more. */

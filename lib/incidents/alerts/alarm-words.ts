@@ -6,7 +6,7 @@ import { withoutLogLines } from '../problems/log-evidence.ts'
 import type { NextStep } from '../problems/problems.ts'
 import type { Incident } from '../store.ts'
 import { alarmMessage, escalationMessage, recoveryMessage } from './incident-messages.ts'
-import type { Message, RepairStatus } from './types.ts'
+import type { AlertMessage, RepairStatus } from './types.ts'
 
 export type AlarmWordsOptions = {
   notesAbout?: ((incident: Incident) => readonly KeptNote[]) | undefined
@@ -18,10 +18,10 @@ export type AlarmWordsOptions = {
 
 type AlarmWords = {
   promiseOf(incident: Incident): string | undefined
-  alarmOf(incident: Incident, status?: RepairStatus, hasProposal?: boolean): Message
-  wordEscalation(incident: Incident, why: string | undefined): Message
+  alarmOf(incident: Incident, status?: RepairStatus, hasProposal?: boolean): AlertMessage
+  wordEscalation(incident: Incident, why: string | undefined): AlertMessage
   /** With `isAlarmed`, its reader has got the lines of the log already. */
-  wordRecovery(incident: Incident, isAlarmed: boolean): Message
+  wordRecovery(incident: Incident, isAlarmed: boolean): AlertMessage
   forget(incident: number): void
 }
 
@@ -46,7 +46,7 @@ export const createAlarmWords = (options: AlarmWordsOptions): AlarmWords => {
     })
   }
 
-  const wordEscalation = (incident: Incident, why: string | undefined): Message =>
+  const wordEscalation = (incident: Incident, why: string | undefined): AlertMessage =>
     escalationMessage(incident, alarmOf(incident), { why, news: options.stepOf?.(incident)?.news })
   return {
     promiseOf,

@@ -37,17 +37,17 @@ import {
 } from './secret-fields.ts'
 import { createStopLinks, type StopLinks } from './stop-links.ts'
 import {
+  type AlertMessage,
+  type AlertTopic,
   type ChannelServices,
   DO_IT_NOW,
   LEAVE_IT_ALONE,
-  type Message,
   type Post,
   type PushKeys,
   type Subscription,
-  type Topic,
 } from './types.ts'
 
-export type BotSender = (message: Message, to: Channel['settings']) => Promise<boolean>
+export type BotSender = (message: AlertMessage, to: Channel['settings']) => Promise<boolean>
 
 export type Alerts = {
   channels(): Channel[]
@@ -66,18 +66,18 @@ export type Alerts = {
   /** Sends a test message now and returns how long it took in ms. Throws what the channel answered. */
   test(id: number): Promise<number>
   /** Sends one message now, past the outbox. Throws `DeliveryError`. */
-  sendTo(id: number, message: Message): Promise<void>
+  sendTo(id: number, message: AlertMessage): Promise<void>
   /** Mail to everybody in the mail channels, for the tool `send_mail`. */
   mail: {
     recipients(): string[]
     send(mail: { subject: string; text: string }): Promise<void>
   }
   /** Queues a message for every channel that wants its topic, or one of `also`. Returns how many there are. */
-  tell(message: Message, also?: readonly Topic[]): number
+  tell(message: AlertMessage, also?: readonly AlertTopic[]): number
   /** The full address of a page, for a message; undefined if the server does not know its own. */
   link(path: string): string | undefined
   /** As `tell`, for the daily report. */
-  tellReport(message: Message): number
+  tellReport(message: AlertMessage): number
   /** Codes of links in messages that press STOP without a login. */
   stopLinks: StopLinks
   pairings: Pairings
@@ -124,7 +124,7 @@ export type AlertsOptions = Pick<
   /** Without it, secret fields stay in the database. */
   storeSecret?: StoreSecret
   /** A message as an HTML mail. `base`: the address of Jarvis, for links. */
-  mailHtml(message: Message, base: string | undefined): string
+  mailHtml(message: AlertMessage, base: string | undefined): string
   /** For push services with their own authority. */
   pushAgent?: ChannelServices['pushAgent']
 }
@@ -151,7 +151,7 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
   }
   const store = createChannelStore(options)
   /** No alarm leaves while its problem is gone: either it returns, or the recovery is sent. */
-  const mustWait = (id: number, topic: Topic) => {
+  const mustWait = (id: number, topic: AlertTopic) => {
     const incident = findIncident(id)
     if (!incident) return false
     const isGone = incident.phase === 'clearing' && incident.endedAt === undefined
@@ -178,7 +178,7 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
       return undefined // The alert matters more than its link, which has to be stored.
     }
   }
-  const buttonsOf = (incident: Incident): Pick<Message, 'button' | 'refusal'> => {
+  const buttonsOf = (incident: Incident): Pick<AlertMessage, 'button' | 'refusal'> => {
     const step = incident.endedAt === undefined ? options.stepOf?.(incident) : undefined
     const page = link(paths.incident(incident.id))
     if (!step?.button || !page) return {}
@@ -245,7 +245,7 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
     ])
   const quietHours = () => setting<QuietHours>('quiet')
   const mailChannels = () => store.list().filter((c) => c.kind === 'mail')
-  const wanting = (...topics: Topic[]) =>
+  const wanting = (...topics: AlertTopic[]) =>
     store.list().filter((c) => topics.some((one) => c.topics.includes(one)))
 
   const queue: Queue = (message, more = {}) => {
@@ -403,7 +403,7 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
     mail: {
       recipients: () => mailChannels().map((c) => c.settings.to ?? ''),
       async send({ subject, text }) {
-        const message: Message = { topic: 'report', severity: 'info', subject, text }
+        const message: AlertMessage = { topic: 'report', severity: 'info', subject, text }
         for (const channel of mailChannels()) await delivery.sendNow(channel, message)
       },
     },
@@ -459,7 +459,7 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
   }
 }
 
-const testMessage = (url: string | undefined): Message => ({
+const testMessage = (url: string | undefined): AlertMessage => ({
   topic: 'report',
   severity: 'info',
   subject: 'A test message from Jarvis',

@@ -1,10 +1,10 @@
 /** Turns the alerts that are due for a channel into messages. Pure. */
 import { isKeyOf } from '../../base/keys.ts'
 import type { Alert } from './outbox.ts'
-import type { Message } from './types.ts'
+import type { AlertMessage } from './types.ts'
 
 /** A message, and the alerts that are settled when it has arrived. */
-export type Bundle = { message: Message; alerts: readonly Alert[] }
+export type Bundle = { message: AlertMessage; alerts: readonly Alert[] }
 
 /**
  * From this many on, alerts of one class are sent as one digest. A node, a storage or the quorum is
@@ -43,14 +43,14 @@ export const bundlesOf = (due: readonly Alert[]): Bundle[] => {
 }
 
 /** With the time, because the numbers of rows start again when a backup is restored. */
-const messageOf = (alert: Alert): Message => ({
+const messageOf = (alert: Alert): AlertMessage => ({
   ...alert,
   messageId: `${alert.madeAt}-${alert.id}`,
 })
 
 const order = { crit: 0, warn: 1, info: 2 }
 
-const digestOf = (alerts: readonly Alert[]): Message => {
+const digestOf = (alerts: readonly Alert[]): AlertMessage => {
   const parts = alerts.map(messageOf).sort((a, b) => order[a.severity] - order[b.severity])
   const { topic, severity, subject, url, messageId } = parts[0]!
   const more = parts.length - DIGEST_LINES

@@ -4,7 +4,7 @@ import type { Db } from '../../base/db/db.ts'
 import { unlessFull } from '../../base/db/disk-full.ts'
 import { AppError } from '../../base/errors.ts'
 import type { OwnFailure } from '../problems/types.ts'
-import type { ChannelSettings, Topic } from './types.ts'
+import type { AlertTopic, ChannelSettings } from './types.ts'
 
 export type Channel = {
   id: number
@@ -12,7 +12,7 @@ export type Channel = {
   kind: string
   name: string
   settings: ChannelSettings
-  topics: Topic[]
+  topics: AlertTopic[]
   madeBy: string
   /** Since when no message arrives (ms), and why. */
   failingSince?: number | undefined
@@ -34,7 +34,7 @@ const COLUMNS = `id, kind, name, settings, topics, made_by as madeBy, failing_si
 const channelOf = ({ settings, topics, failingSince, error, ...row }: Row): Channel => ({
   ...row,
   settings: JSON.parse(settings) as ChannelSettings,
-  topics: JSON.parse(topics) as Topic[],
+  topics: JSON.parse(topics) as AlertTopic[],
   failingSince: failingSince ?? undefined,
   error: error ?? undefined,
 })

@@ -10,9 +10,9 @@ import { sendBy } from './channels/send.ts'
 import { maskedMessage } from './masked-message.ts'
 import type { Alert, Outbox } from './outbox.ts'
 import {
+  type AlertMessage,
   type ChannelServices,
   DeliveryError,
-  type Message,
   PartialDelivery,
   RecipientMoved,
 } from './types.ts'
@@ -29,7 +29,7 @@ export type DeliverOptions = {
   /** Whether the bot of the channel has sent the message, with buttons. Throws `DeliveryError`. */
   sendByBot(
     channel: number,
-    message: Message,
+    message: AlertMessage,
     to: Channel['settings'],
   ): Promise<boolean> | undefined
   /** A new link that presses STOP. */
@@ -37,8 +37,8 @@ export type DeliverOptions = {
   /** What is true of an incident at the time of the delivery. */
   aboutIncident(
     id: number,
-    topic: Message['topic'],
-  ): Pick<Message, 'kind' | 'object' | 'problem' | 'isClosed' | 'button' | 'refusal'>
+    topic: AlertMessage['topic'],
+  ): Pick<AlertMessage, 'kind' | 'object' | 'problem' | 'isClosed' | 'button' | 'refusal'>
 }
 
 /** Wait after each failed attempt; the last one repeats for a week. */
@@ -53,7 +53,7 @@ export type Delivery = {
   /** Looks for what is due as soon as the caller has queued all that it has. */
   wake(): void
   /** Sends one message, past the outbox. Throws `DeliveryError`. */
-  sendNow(channel: Channel, message: Message): Promise<void>
+  sendNow(channel: Channel, message: AlertMessage): Promise<void>
   stop(): Promise<void>
 }
 
@@ -64,7 +64,7 @@ export const createDelivery = (options: DeliverOptions): Delivery => {
   let stopped = false
   let isWoken = false
 
-  const send = async (channel: Channel, message: Message) => {
+  const send = async (channel: Channel, message: AlertMessage) => {
     const type = typeOf(channel.kind)
     if (!type) throw new DeliveryError(unknownKind(channel.kind), true)
     const mayStop = type.isPrivate && (message.topic === 'critical' || message.topic === 'approval')
@@ -75,7 +75,7 @@ export const createDelivery = (options: DeliverOptions): Delivery => {
     await sendBy(type, sent, { ...services, settings, secret: secretOf(channel) })
   }
 
-  const sendNow = async (channel: Channel, message: Message) => {
+  const sendNow = async (channel: Channel, message: AlertMessage) => {
     try {
       await send(channel, message)
     } catch (error) {

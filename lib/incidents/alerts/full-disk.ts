@@ -11,7 +11,7 @@ import { paths } from '../../base/urls.ts'
 import type { PresentProblem } from '../incidents.ts'
 import type { Channel } from './channel-store.ts'
 import type { Outbox } from './outbox.ts'
-import { DeliveryError, type Message } from './types.ts'
+import { type AlertMessage, DeliveryError } from './types.ts'
 
 export type FullDiskOptions = {
   clock: Pick<Clock, 'now' | 'monotonic'>
@@ -25,7 +25,7 @@ export type FullDiskOptions = {
   link(path: string): string | undefined
   /** The channels for critical alerts. */
   channels(): Channel[]
-  send(channel: Channel, message: Message): Promise<void>
+  send(channel: Channel, message: AlertMessage): Promise<void>
 }
 
 const MOST_NAMED = 30
@@ -40,17 +40,17 @@ const OUTBOX_MS = minutes(5)
 export const listenForFullDisk = (options: FullDiskOptions): (() => void)[] => {
   const { clock, log, bus, link } = options
   const toldAt = new Map<string, number>()
-  const undelivered = new Set<{ channel: Channel; message: Message; dueAt: number }>()
+  const undelivered = new Set<{ channel: Channel; message: AlertMessage; dueAt: number }>()
   let reason = options.failure?.()
   let failingSince = clock.now()
 
-  const sendTo = (channel: Channel, message: Message): void =>
+  const sendTo = (channel: Channel, message: AlertMessage): void =>
     void options.send(channel, message).catch((error) => {
       log.warn('alerts: a message was not delivered', { why: messageOf(error) })
       if (error instanceof DeliveryError && error.isFinal) return
       undelivered.add({ channel, message, dueAt: clock.monotonic() + RETRY_MS })
     })
-  const send = (message: Message): void => {
+  const send = (message: AlertMessage): void => {
     for (const channel of options.channels()) sendTo(channel, message)
   }
   const sendAgain = (): void => {

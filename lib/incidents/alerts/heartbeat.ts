@@ -4,7 +4,7 @@ import { dateTime, duration } from '../../base/format.ts'
 import { withoutSecrets } from '../../base/mask/mask.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { reasonOf, splitLogin, urlMistake } from './channels/http.ts'
-import type { Message } from './types.ts'
+import type { AlertMessage } from './types.ts'
 
 /** Who knows the address can hide an outage, so it is in the secret store. */
 export const HEARTBEAT_URL = 'heartbeat-url'
@@ -38,7 +38,7 @@ export const sendHeartbeat = async (url: string): Promise<void> => {
 }
 
 /** `from` and `to` in ms since 1970. */
-export const outageMessage = (from: number, to: number, timeZone: string): Message => ({
+export const outageMessage = (from: number, to: number, timeZone: string): AlertMessage => ({
   topic: 'failure',
   severity: 'warn',
   subject: `Jarvis was down for ${duration((to - from) / 1000)}`,

@@ -23,11 +23,11 @@ import {
 } from './incident-messages.ts'
 import { maskedMessage } from './masked-message.ts'
 import type { NewAlert, Outbox } from './outbox.ts'
-import type { Message, RepairStatus, Topic } from './types.ts'
+import type { AlertMessage, AlertTopic, RepairStatus } from './types.ts'
 
 /** Queues a message for channels, by default for all that want its topic. Returns how many there are. */
 export type Queue = (
-  message: Message,
+  message: AlertMessage,
   more?: Partial<Pick<NewAlert, 'incident' | 'onlyWhile'>> & {
     /** In ms. */
     delay?: number
@@ -120,20 +120,20 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
   const questions = new Set<number>()
   let cancelWatch: (() => void) | undefined
 
-  const wanting = (topics: readonly Topic[]) =>
+  const wanting = (topics: readonly AlertTopic[]) =>
     channels().filter((channel) => topics.some((topic) => channel.topics.includes(topic)))
   /** An alarm that has left, as a request for an approval does, is followed to its end as usual. */
   const isInStory = (incident: Incident): boolean =>
     clock.now() < (options.storyEndOf?.(incident) ?? 0) &&
     outbox.lastSent(incident.id).size === 0 &&
     !promiseOf(incident)
-  const wordHeld = (incident: Incident, status: RepairStatus | undefined): Message =>
+  const wordHeld = (incident: Incident, status: RepairStatus | undefined): AlertMessage =>
     heldFailures.has(incident.id)
       ? wordEscalation(incident, heldFailures.get(incident.id))
       : alarmOf(incident, status)
 
   /** Queues an alarm and its reminders. */
-  const send = (incident: Incident, message: Message, how: Send) => {
+  const send = (incident: Incident, message: AlertMessage, how: Send) => {
     const { to, delay = 0, url } = how
     // The owner must be able to answer before Jarvis acts, also in his quiet hours.
     const isUrgent = how.isUrgent || promiseOf(incident) !== undefined
@@ -178,7 +178,7 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
     const delay = !news && isWorthWaiting(status) ? findRepairWait(incident) : 0
     // A channel for critical alerts also hears of what Jarvis is about to revert, and that it no longer will.
     const isUrgent = Boolean(news ?? promiseOf(incident))
-    const topics: readonly Topic[] = isUrgent
+    const topics: readonly AlertTopic[] = isUrgent
       ? ['critical', ...topicsOf(incident)]
       : topicsOf(incident)
     const to = wanting(topics).filter((channel) => !knows(channel))

@@ -11,7 +11,7 @@ import type { KeptNote } from '../kept-notes.ts'
 import { downToo } from '../problems/problems.ts'
 import { quoteError } from '../service-log.ts'
 import type { Incident } from '../store.ts'
-import type { Message, RepairStatus } from './types.ts'
+import type { AlertMessage, RepairStatus } from './types.ts'
 
 const LONGEST_REASON = 600
 
@@ -33,7 +33,7 @@ export type Alarm = {
   opinion: Opinion | undefined
 }
 
-export const alarmMessage = (incident: Incident, alarm: Alarm): Message => {
+export const alarmMessage = (incident: Incident, alarm: Alarm): AlertMessage => {
   const { step = incident.nextStep, notes, status, logLines, opinion } = alarm
   const { headline, why } = describeProblem(incident)
   const approval = status?.is === 'approval' && 'Its repair is waiting for your approval.'
@@ -49,18 +49,18 @@ export const alarmMessage = (incident: Incident, alarm: Alarm): Message => {
   }
 }
 
-export const reminderMessage = (alarm: Message): Message => ({
+export const reminderMessage = (alarm: AlertMessage): AlertMessage => ({
   ...alarm,
   subject: `Ongoing: ${alarm.subject}`,
 })
 
 /** The news comes first, because the rest repeats an earlier alarm. */
-export const withNews = (alarm: Message, news: string | undefined): Message => ({
+export const withNews = (alarm: AlertMessage, news: string | undefined): AlertMessage => ({
   ...alarm,
   text: linesOf(news, alarm.text),
 })
 
-export const victimMessage = (alarm: Message, victims: readonly string[]): Message => ({
+export const victimMessage = (alarm: AlertMessage, victims: readonly string[]): AlertMessage => ({
   ...alarm,
   subject: downToo(victims),
   text: linesOf(`${alarm.subject}.`, alarm.text),
@@ -79,14 +79,14 @@ const OF_MODEL: Record<ModelNews, { lead: string; last?: string }> = {
   },
 }
 
-export const modelMessage = (alarm: Message, news: ModelNews): Message => ({
+export const modelMessage = (alarm: AlertMessage, news: ModelNews): AlertMessage => ({
   ...alarm,
   subject: `${OF_MODEL[news].lead}: ${alarm.subject}`,
   text: linesOf(alarm.text, OF_MODEL[news].last),
 })
 
 /** An alarm and the request of its runbook as one message. `action`: `Reset 103 web`. */
-export const withApproval = (alarm: Message, action: string): Message => ({
+export const withApproval = (alarm: AlertMessage, action: string): AlertMessage => ({
   topic: alarm.topic === 'critical' ? 'critical' : 'approval',
   severity: alarm.severity === 'crit' ? 'crit' : 'warn',
   subject: `${alarm.subject}. Approval required: ${action}`,
@@ -102,9 +102,9 @@ export type Escalation = {
 /** The next step in the alarm says what was tried. The failure of that step is told only if nothing else explains it. */
 export const escalationMessage = (
   incident: Incident,
-  alarm: Message,
+  alarm: AlertMessage,
   { why, news }: Escalation,
-): Message => {
+): AlertMessage => {
   const isExplained = incident.nextStep && describeProblem(incident).why.length > 0
   return {
     topic: 'critical',
@@ -114,7 +114,7 @@ export const escalationMessage = (
   }
 }
 
-export const recoveryMessage = (incident: Incident, logLines: readonly string[]): Message => {
+export const recoveryMessage = (incident: Incident, logLines: readonly string[]): AlertMessage => {
   // A repair can report its success before the next reading has ended the problem.
   const { headline, how } = describeRecovery(incident, incident.end ?? { cause: { is: 'itself' } })
   return {
@@ -129,7 +129,7 @@ export const recoveryMessage = (incident: Incident, logLines: readonly string[])
 }
 
 /** Ends the story of a node that has restarted. */
-export const allBackMessage = (restart: Incident): Message => ({
+export const allBackMessage = (restart: Incident): AlertMessage => ({
   topic: 'over',
   severity: 'info',
   subject: `Resolved: everything on ${restart.name} is back`,

@@ -1,9 +1,9 @@
 /** A message as it may leave: its receiver is another service, and often another company. */
 import { withoutSecrets } from '../../base/mask/mask.ts'
-import type { Message } from './types.ts'
+import type { AlertMessage } from './types.ts'
 
 /** Links stay: Jarvis has made them. In HTML only the text between tags is masked, so that it stays whole. */
-export const maskedMessage = <M extends Message>(message: M): M => ({
+export const maskedMessage = <M extends AlertMessage>(message: M): M => ({
   ...message,
   subject: withoutSecrets(message.subject),
   text: withoutSecrets(message.text),

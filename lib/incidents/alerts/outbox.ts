@@ -5,11 +5,11 @@
  */
 import { type Clock, minutes } from '../../base/clock.ts'
 import type { Db } from '../../base/db/db.ts'
-import type { Message, Topic } from './types.ts'
+import type { AlertMessage, AlertTopic } from './types.ts'
 
 export type AlertState = 'waiting' | 'sending' | 'sent' | 'failed' | 'cancelled'
 
-export type Alert = Message & {
+export type Alert = AlertMessage & {
   id: number
   channel: number
   state: AlertState
@@ -20,7 +20,7 @@ export type Alert = Message & {
   error?: string | undefined
 }
 
-export type NewAlert = Message & {
+export type NewAlert = AlertMessage & {
   channel: number
   /**
    * Sent only while its incident is `present` (neither over nor accepted by a person), or `unanswered`:
@@ -31,7 +31,7 @@ export type NewAlert = Message & {
 }
 
 type Row = Omit<Alert, 'incident' | 'url' | 'html' | 'endedAt' | 'error' | 'topic'> & {
-  topic: Topic
+  topic: AlertTopic
   incident: number | null
   url: string | null
   html: string | null
@@ -62,7 +62,7 @@ type OutboxOptions = {
   db: Db
   clock: Pick<Clock, 'now'>
   /** Whether a message about an incident has to wait although it is due. */
-  mustWait(incident: number, topic: Topic): boolean
+  mustWait(incident: number, topic: AlertTopic): boolean
 }
 
 export const createOutbox = ({ db, clock, mustWait }: OutboxOptions) => {
@@ -182,7 +182,7 @@ export const createOutbox = ({ db, clock, mustWait }: OutboxOptions) => {
     withdraw: (incident: number): Withdrawn[] =>
       cancelWaiting('incident = :incident', { incident }, 'replaced'),
     /** Gives the reminders that wait about an incident another subject and text. */
-    rewordReminders: (incident: number, { subject, text }: Message): void =>
+    rewordReminders: (incident: number, { subject, text }: AlertMessage): void =>
       void db.run(
         `update alerts set subject = :subject, text = :text
          where incident = :incident and state = 'waiting' and only_while = 'unanswered'`,
@@ -203,7 +203,7 @@ export const createOutbox = ({ db, clock, mustWait }: OutboxOptions) => {
       db.first(`select 1 from alerts where incident = ? and severity = 'crit'`, [incident]) !==
       undefined,
     /** By channel: what the last message about an incident that has left was about. `since` is in ms. */
-    lastSent: (incident: number, since = 0): Map<number, Topic> =>
+    lastSent: (incident: number, since = 0): Map<number, AlertTopic> =>
       new Map(
         db
           .all<Pick<Alert, 'channel' | 'topic'>>(
@@ -221,8 +221,8 @@ export const createOutbox = ({ db, clock, mustWait }: OutboxOptions) => {
         'decided',
       ),
     /** What the last message about an incident was about. */
-    lastTopic: (incident: number): Topic | undefined =>
-      db.first<{ topic: Topic }>(
+    lastTopic: (incident: number): AlertTopic | undefined =>
+      db.first<{ topic: AlertTopic }>(
         `select topic from alerts where incident = ? and state != 'cancelled' order by id desc limit 1`,
         [incident],
       )?.topic,

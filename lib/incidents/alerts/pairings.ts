@@ -12,7 +12,7 @@ export type PairedPerson = {
 }
 
 /** `plan` is a digest of what was planned when the button was made. */
-export type Effect =
+export type ButtonEffect =
   | { is: 'step'; incident: number; steps: string; plan?: string | undefined }
   | { is: 'undo'; job: number; plan: string }
   | { is: 'approve'; approval: number }
@@ -20,7 +20,7 @@ export type Effect =
   | { is: 'unmute'; incident: number; madeAt: number }
 
 /** `handle` is random, and is all that Telegram learns of the effect. */
-export type CardButton = { handle: string; text: string; effect: Effect }
+export type CardButton = { handle: string; text: string; effect: ButtonEffect }
 
 /** A message that has buttons, or shows how their work stands. */
 export type Card = {

@@ -20,11 +20,11 @@ export const topics = [
   'projects',
   'failure',
 ] as const
-export type Topic = (typeof topics)[number]
+export type AlertTopic = (typeof topics)[number]
 
 /** Texts may contain names from the cluster: untrusted, without control characters. */
-export type Message = {
-  topic: Topic
+export type AlertMessage = {
+  topic: AlertTopic
   subject: string
   text: string
   severity: ProblemSeverity
@@ -35,7 +35,7 @@ export type Message = {
   /** The main button of its open incident. `url` opens the confirmation, and changes nothing. */
   button?: { text: string; url: string } | undefined
   /** The second button of a repair that Jarvis has announced. It only opens a page too. */
-  refusal?: Message['button']
+  refusal?: AlertMessage['button']
   /** Presses STOP without a login, after a confirmation. Only for channels that nobody else reads. */
   stopUrl?: string | undefined
   /** The one that it is about. */
@@ -50,7 +50,7 @@ export type Message = {
   /** The same for every attempt to deliver it. */
   messageId?: string | undefined
   /** The messages in a digest. */
-  parts?: readonly Message[] | undefined
+  parts?: readonly AlertMessage[] | undefined
 }
 
 /** The buttons of an announced repair. */
@@ -58,8 +58,10 @@ export const DO_IT_NOW = 'Do it now'
 export const LEAVE_IT_ALONE = 'Leave it alone'
 
 /** Only a recovery gets the mark or the colour of a success. */
-export const isRecovery = ({ topic, isClosed }: Pick<Message, 'topic' | 'isClosed'>): boolean =>
-  topic === 'over' && !isClosed
+export const isRecovery = ({
+  topic,
+  isClosed,
+}: Pick<AlertMessage, 'topic' | 'isClosed'>): boolean => topic === 'over' && !isClosed
 
 /** Settings of a channel by field name, without secrets. */
 export type ChannelSettings = Record<string, string>
@@ -116,7 +118,7 @@ export type Post = {
 /** What Jarvis gives to every channel. */
 export type ChannelServices = {
   /** A message for mail programs. */
-  mailHtml(message: Message): string
+  mailHtml(message: AlertMessage): string
   pushKeys(): PushKeys | undefined
   /** For push services with their own authority. */
   pushAgent?: Agent | undefined
@@ -155,7 +157,7 @@ export type ChannelType = {
   /** A new channel also gets summaries and projects. */
   takesLongMessages?: boolean
   /** Sends one message. Throws `DeliveryError`. */
-  send(message: Message, sending: Sending): Promise<void>
+  send(message: AlertMessage, sending: Sending): Promise<void>
 }
 
 /** `isFinal`: trying again cannot help until somebody changes the settings. */

@@ -6,7 +6,7 @@ import { machineOf } from '../../cluster/checks/define.ts'
 import { findError, type ServiceError } from './errors/decisive-line.ts'
 import { type Flaw, meaningOfFlaw } from './errors/flaws.ts'
 import { examinedIn, isSameService, serviceOf } from './evidence/target.ts'
-import type { Evidence, Found, NeedState } from './evidence/types.ts'
+import type { FoundCause, NeedState, OutageEvidence } from './evidence/types.ts'
 import { isFinishedJob, isStore } from './needs.ts'
 import { meaningOf } from './reasons.ts'
 import type { Diagnosis } from './record.ts'
@@ -24,7 +24,7 @@ const SECOND_SAMPLE_MS = minutes(1)
 const INTERNAL_ERROR = 500
 
 /** In a slow guest, a look may skip a service or time out on its log. The last log of this outage then counts. */
-const readOwnError = (found: Found, evidence: Evidence): ServiceError | undefined => {
+const readOwnError = (found: FoundCause, evidence: OutageEvidence): ServiceError | undefined => {
   const { inside, state, examination } = evidence
   const service = found.service ?? serviceOf(state)
   const examined = examinedIn(inside, service)
@@ -37,7 +37,7 @@ const readOwnError = (found: Found, evidence: Evidence): ServiceError | undefine
   return former && findError({ ...(examined ?? former), log: former.log }, inside, state.passedAt)
 }
 
-const readErrorOf = ({ need, inside }: NeedState, { state }: Evidence) =>
+const readErrorOf = ({ need, inside }: NeedState, { state }: OutageEvidence) =>
   findError(examinedIn(inside, need.service), inside, state.passedAt)
 
 const isOfNeed = (flaw: Flaw | undefined): boolean =>
@@ -46,7 +46,7 @@ const isOfNeed = (flaw: Flaw | undefined): boolean =>
 export const selectOwnFlaw = (error: ServiceError | undefined): Flaw | undefined =>
   isOfNeed(error?.flaw) ? undefined : error?.flaw
 
-const hasFailed = (one: NeedState, evidence: Evidence): boolean => {
+const hasFailed = (one: NeedState, evidence: OutageEvidence): boolean => {
   const { need, inside, checks } = one
   const earliest = evidence.state.since - UNAWARE_MS
   const { reason } = diagnoseState(need.service, inside) ?? {}
@@ -72,7 +72,7 @@ const hasFailed = (one: NeedState, evidence: Evidence): boolean => {
 }
 
 /** A service that is down itself is a victim only if its log says so. Otherwise two that need each other would both wait. */
-const mayBeVictim = (found: Found, evidence: Evidence): boolean => {
+const mayBeVictim = (found: FoundCause, evidence: OutageEvidence): boolean => {
   const { cause, lies, step } = meaningOf(found.reason)
   const own = examinedIn(evidence.inside, serviceOf(evidence.state))
   if (lies || own?.processes?.frozen || found.reason === 'recovering') return false
@@ -89,7 +89,11 @@ const mayBeVictim = (found: Found, evidence: Evidence): boolean => {
 }
 
 /** Of the needs that seem to work, a person may restart one: the deepest that is stalled or full, or else a database. */
-const doubtNeed = (found: Found, evidence: Evidence, needs: readonly NeedState[]): Found => {
+const doubtNeed = (
+  found: FoundCause,
+  evidence: OutageEvidence,
+  needs: readonly NeedState[],
+): FoundCause => {
   const others = needs.filter(
     ({ need, inside }) =>
       !isSameService(need.service, found.service) && !diagnoseState(need.service, inside),
@@ -124,7 +128,7 @@ const doubtNeed = (found: Found, evidence: Evidence, needs: readonly NeedState[]
     : found
 }
 
-export const blameNeed = (found: Found, evidence: Evidence): Found => {
+export const blameNeed = (found: FoundCause, evidence: OutageEvidence): FoundCause => {
   const { needs = [], now, state } = evidence
   if (needs.length === 0 || !state.hasPassed || !mayBeVictim(found, evidence)) return found
   const failed = needs.filter((one) => hasFailed(one, evidence))
@@ -143,7 +147,10 @@ export const blameNeed = (found: Found, evidence: Evidence): Found => {
 }
 
 /** A web server that passes an error on has logged nothing, so the logs behind it are read too. */
-export const findFlaw = (found: Found, evidence: Evidence): Pick<Diagnosis, 'flaw' | 'errorIn'> => {
+export const findFlaw = (
+  found: FoundCause,
+  evidence: OutageEvidence,
+): Pick<Diagnosis, 'flaw' | 'errorIn'> => {
   const { isBroken, cause, lies } = meaningOf(found.reason)
   const isUnready = [
     'just-started',

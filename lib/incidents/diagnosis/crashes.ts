@@ -1,16 +1,16 @@
 /** Recognises a service that systemd or Docker starts again after each crash. Pure. */
 
 import { examinedIn, serviceOf } from './evidence/target.ts'
-import type { Evidence, Found } from './evidence/types.ts'
+import type { FoundCause, OutageEvidence } from './evidence/types.ts'
 import { meaningOf } from './reasons.ts'
 
 const REPEATED_FROM = 3
 
-const listCrashes = ({ inside, state }: Evidence) =>
+const listCrashes = ({ inside, state }: OutageEvidence) =>
   examinedIn(inside, serviceOf(state))?.crashes ?? []
 
 /** True if the service has crashed again and again without passing its check in between. */
-export const keepsRestarting = (evidence: Evidence): boolean => {
+export const keepsRestarting = (evidence: OutageEvidence): boolean => {
   const { state, examination } = evidence
   const workedAt = Math.max(state.passedAt ?? state.since, examination?.workedAt ?? 0)
   const crashes = listCrashes(evidence).filter(({ at }) => at > workedAt)
@@ -20,7 +20,10 @@ export const keepsRestarting = (evidence: Evidence): boolean => {
 }
 
 /** A service that works between its crashes looks as if it were merely starting, each time. */
-export const diagnoseRepeatedCrashes = (found: Found, evidence: Evidence): Found | undefined => {
+export const diagnoseRepeatedCrashes = (
+  found: FoundCause,
+  evidence: OutageEvidence,
+): FoundCause | undefined => {
   const { passedAt = 0 } = evidence.state
   const crashes = listCrashes(evidence)
   const isRepeated = crashes.length >= REPEATED_FROM && crashes.some(({ at }) => at < passedAt)

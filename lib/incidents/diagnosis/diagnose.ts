@@ -3,12 +3,12 @@
 import { minutes, seconds } from '../../base/clock.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { hasSupervisor } from '../../cluster/inside/home-assistant.ts'
-import type { Inside, Owner } from '../../cluster/inside/types.ts'
+import type { Inside, ServiceOwner } from '../../cluster/inside/types.ts'
 import { blameNeed, findFlaw } from './at-fault.ts'
 import { diagnoseRepeatedCrashes, keepsRestarting } from './crashes.ts'
 import { readSigns } from './evidence/signs.ts'
 import { examinedIn, serviceOf } from './evidence/target.ts'
-import type { Evidence, Found } from './evidence/types.ts'
+import type { FoundCause, OutageEvidence } from './evidence/types.ts'
 import {
   awaitsRefusedNeed,
   diagnoseDocker,
@@ -23,7 +23,7 @@ import type { Diagnosis } from './record.ts'
 import { diagnoseRunning } from './running.ts'
 import { diagnoseMode, diagnoseState, diagnoseSupervisorWork } from './state.ts'
 
-export const diagnose = (evidence: Evidence): Diagnosis => {
+export const diagnose = (evidence: OutageEvidence): Diagnosis => {
   const wrong = diagnoseWrongGuest(evidence)
   if (wrong) return { ...wrong, cause: meaningOf(wrong.reason).cause, service: undefined }
   const own = serviceOf(evidence.state)
@@ -40,13 +40,16 @@ export const diagnose = (evidence: Evidence): Diagnosis => {
   return { ...found, cause, service, signs, suspectedNeed, needBackAt, flaw, errorIn }
 }
 
-const diagnoseWrongGuest = ({ state, isGuestGone }: Evidence): Found | undefined => {
+const diagnoseWrongGuest = ({ state, isGuestGone }: OutageEvidence): FoundCause | undefined => {
   if (isGuestGone) return { reason: 'guest-gone', detail: state.check.guest }
   return state.isOfEarlierGuest ? { reason: 'earlier-guest', detail: state.check.guest } : undefined
 }
 
 /** A disk that has been full for days explains no crash or hang, but it does explain errors, also after it has room again. */
-const explainErrors = (found: Found, { diskFaults: [fault], examination }: Evidence): Found => {
+const explainErrors = (
+  found: FoundCause,
+  { diskFaults: [fault], examination }: OutageEvidence,
+): FoundCause => {
   if (found.reason !== 'fails-inside' && found.reason !== 'error-persists') return found
   if (fault) return { reason: 'disk-failed', detail: fault.text }
   return examination?.relief ? { reason: 'not-recovered', detail: examination.relief.text } : found
@@ -55,10 +58,13 @@ const explainErrors = (found: Found, { diskFaults: [fault], examination }: Evide
 /** A guest brings its network card up within this time. */
 const LINK_UP_MS = minutes(1)
 
-const isJustBooted = ({ guest, now }: Evidence, inside: Inside): boolean =>
+const isJustBooted = ({ guest, now }: OutageEvidence, inside: Inside): boolean =>
   inside.at - (now - seconds(guest?.uptime ?? Number.POSITIVE_INFINITY)) < LINK_UP_MS
 
-const diagnoseService = (evidence: Evidence, service: Owner | undefined): Found => {
+const diagnoseService = (
+  evidence: OutageEvidence,
+  service: ServiceOwner | undefined,
+): FoundCause => {
   const { inside, state } = evidence
   if (state.last?.code === 'certificate') return { reason: 'certificate' }
   if (!inside) {
@@ -83,13 +89,22 @@ const diagnoseService = (evidence: Evidence, service: Owner | undefined): Found 
 /** The Supervisor of Home Assistant starts its containers one after the other within this time after a boot. */
 const SUPERVISOR_STARTS_MS = minutes(10)
 
-const isLeftToSupervisor = ({ reason }: Found, { guest }: Evidence, inside: Inside): boolean =>
+const isLeftToSupervisor = (
+  { reason }: FoundCause,
+  { guest }: OutageEvidence,
+  inside: Inside,
+): boolean =>
   hasSupervisor(inside.containers) &&
   ['not-back', 'stopped', 'removed'].includes(reason) &&
   seconds(guest?.uptime ?? Number.POSITIVE_INFINITY) < SUPERVISOR_STARTS_MS
 
 /** Explains a service that is not up. A start makes no sense while what it needs is missing, or while an update replaces it. */
-const diagnoseEnded = (end: Found, evidence: Evidence, inside: Inside, service: Owner): Found => {
+const diagnoseEnded = (
+  end: FoundCause,
+  evidence: OutageEvidence,
+  inside: Inside,
+  service: ServiceOwner,
+): FoundCause => {
   const { state, diskFaults, failedServices } = evidence
   const disk = diskFaults.find(({ isNew }) => isNew)
   const { cause } = meaningOf(end.reason)

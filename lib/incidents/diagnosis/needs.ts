@@ -10,26 +10,35 @@ import {
   listMountFaults,
   type MountFault,
 } from '../../cluster/inside/faults.ts'
-import type { GuestContainer, Inside, Owner } from '../../cluster/inside/types.ts'
+import type { GuestContainer, Inside, ServiceOwner } from '../../cluster/inside/types.ts'
 import type { Machine } from '../../cluster/machine.ts'
 import { examinedIn, isSameService } from './evidence/target.ts'
-import type { Evidence, Found } from './evidence/types.ts'
+import type { FoundCause, OutageEvidence } from './evidence/types.ts'
 
-const findContainer = (inside: Inside, service: Owner | undefined): GuestContainer | undefined =>
+const findContainer = (
+  inside: Inside,
+  service: ServiceOwner | undefined,
+): GuestContainer | undefined =>
   service?.kind === 'container'
     ? inside.containers?.find(({ name }) => name === service.name)
     : undefined
 
-export const findProject = (inside: Inside, service: Owner | undefined): string | undefined =>
-  findContainer(inside, service)?.member?.project
+export const findProject = (
+  inside: Inside,
+  service: ServiceOwner | undefined,
+): string | undefined => findContainer(inside, service)?.member?.project
 
-export const isInSameProject = (inside: Inside, a: Owner, b: Owner | undefined): boolean => {
+export const isInSameProject = (
+  inside: Inside,
+  a: ServiceOwner,
+  b: ServiceOwner | undefined,
+): boolean => {
   const project = findProject(inside, a)
   return !isSameService(a, b) && project !== undefined && project === findProject(inside, b)
 }
 
 /** A look may have caught an init container at work, but such a container has neither a port nor a restart policy. */
-export const isFinishedJob = (inside: Inside, service: Owner): boolean => {
+export const isFinishedJob = (inside: Inside, service: ServiceOwner): boolean => {
   const { exitCode, end, wasRunning } = findContainer(inside, service) ?? {}
   if (exitCode !== 0 || end?.isByHand !== false || end.isWithDocker) return false
   if (end.ports.length > 0 || (wasRunning && end.hasPolicy)) return false
@@ -37,13 +46,13 @@ export const isFinishedJob = (inside: Inside, service: Owner): boolean => {
 }
 
 /** Lists the containers that Compose starts before a service, and that have to keep running. */
-export const listNeeded = (inside: Inside, service: Owner | undefined): Owner[] =>
+export const listNeeded = (inside: Inside, service: ServiceOwner | undefined): ServiceOwner[] =>
   (findContainer(inside, service)?.member?.needs ?? [])
-    .map((name): Owner => ({ kind: 'container', name }))
+    .map((name): ServiceOwner => ({ kind: 'container', name }))
     .filter((one) => !isFinishedJob(inside, one))
 
 /** Somebody has tried to start its project, and Compose gave up at a container that the service needs. */
-export const awaitsRefusedNeed = (inside: Inside, service: Owner): boolean =>
+export const awaitsRefusedNeed = (inside: Inside, service: ServiceOwner): boolean =>
   listNeeded(inside, service)
     .map((need) => findContainer(inside, need))
     .some((need) => need !== undefined && faultOf(need) === 'not-startable')
@@ -53,20 +62,20 @@ const PHP = /^php[\d.]*-fpm[\d]*\.service$/
 const FRONT = /[-_](?:web|frontend)(?:[-_]\d+)?$/
 const STORE = /db\b|db_|database|postgres|mysql|mongo|redis|valkey|cache|broker|search|vpn|gluetun/i
 
-export const isStore = ({ name }: Owner): boolean => STORE.test(name)
+export const isStore = ({ name }: ServiceOwner): boolean => STORE.test(name)
 
 /** Finds the one service to which a web server passes its requests: PHP, or the container that it needs. */
 export const findApplicationBehind = (
   inside: Inside,
-  server: Owner | undefined,
-): Owner | undefined => {
+  server: ServiceOwner | undefined,
+): ServiceOwner | undefined => {
   if (!server || !(isWebServer(server) || FRONT.test(server.name))) return undefined
   const candidates =
     server.kind === 'container'
       ? listNeeded(inside, server).filter((one) => !isStore(one))
       : (inside.units ?? [])
           .filter(({ name }) => PHP.test(name))
-          .map(({ name }): Owner => ({ kind: 'unit', name }))
+          .map(({ name }): ServiceOwner => ({ kind: 'unit', name }))
   return candidates.length === 1 ? candidates[0] : undefined
 }
 
@@ -74,7 +83,7 @@ const STOPPED_TOGETHER_MS = minutes(1)
 const MOST_STOPPED = 8
 
 /** Lists the containers of its Compose project, or the units with its first word, that were stopped with a service. */
-export const listStoppedWith = (inside: Inside, service: Owner): Owner[] => {
+export const listStoppedWith = (inside: Inside, service: ServiceOwner): ServiceOwner[] => {
   const { containers = [], lastActiveAt = new Map<string, number>() } = inside
   const endedAt = findContainer(inside, service)?.end?.at ?? 0
   const stemOf = (name: string): string | undefined => name.split(/[-.@_]/)[0]
@@ -92,7 +101,7 @@ export const listStoppedWith = (inside: Inside, service: Owner): Owner[] => {
 }
 
 /** Lists the units, devices and containers that a service requires, and that are not there. */
-const listUnmetNeeds = (inside: Inside, service: Owner | undefined): string[] => {
+const listUnmetNeeds = (inside: Inside, service: ServiceOwner | undefined): string[] => {
   const container = findContainer(inside, service)
   const failed = container && findFailedNeed(container, inside)
   const required = examinedIn(inside, service)?.unmetNeeds ?? []
@@ -102,9 +111,9 @@ const listUnmetNeeds = (inside: Inside, service: Owner | undefined): string[] =>
 /** `reason` is given for every need except a device. */
 export const diagnoseUnmetNeed = (
   inside: Inside,
-  service: Owner | undefined,
+  service: ServiceOwner | undefined,
   reason: 'needs-failed' | 'lacks-need',
-): Found | undefined => {
+): FoundCause | undefined => {
   const [detail] = listUnmetNeeds(inside, service)
   if (!detail) return undefined
   const isDevice = detail.startsWith('/dev/') || detail.endsWith('.device')
@@ -113,7 +122,7 @@ export const diagnoseUnmetNeed = (
 }
 
 /** Lists the containers that answer for a service, and have lost the network that they share. */
-export const listCutOff = (inside: Inside, service: Owner | undefined): GuestContainer[] => {
+export const listCutOff = (inside: Inside, service: ServiceOwner | undefined): GuestContainer[] => {
   const container = findContainer(inside, service)
   if (!container) return []
   return container.member?.lostNetworkOf ? [container] : listCutOffBy(container.name, inside)
@@ -122,8 +131,8 @@ export const listCutOff = (inside: Inside, service: Owner | undefined): GuestCon
 /** A client behind a VPN container answers on a port that the VPN container publishes. */
 export const diagnoseLostNetwork = (
   inside: Inside,
-  service: Owner | undefined,
-): Found | undefined => {
+  service: ServiceOwner | undefined,
+): FoundCause | undefined => {
   const [{ name, member } = {}] = listCutOff(inside, service)
   if (!name) return undefined
   const detail = nameOf(member?.lostNetworkOf)
@@ -137,8 +146,8 @@ const BOOT_MS = minutes(60)
 
 /** Names the other services of the guest that have started since the check last passed, or a container within the hour. */
 export const listStartedSince = (
-  { state, guest, inside }: Evidence,
-  service: Owner | undefined,
+  { state, guest, inside }: OutageEvidence,
+  service: ServiceOwner | undefined,
 ): string[] => {
   if (!inside || seconds(guest?.uptime ?? 0) < BOOT_MS) return []
   const passedAt = (state.passedAt ?? state.since) - LOOK_MS
@@ -158,7 +167,7 @@ export const listStartedSince = (
 const LATE_STOP_MS = seconds(5)
 
 /** True if a unit was stopped while dpkg upgraded the package of `upgraded`. An earlier or later stop is a person's. */
-const wasStoppedByUpgrade = (inside: Inside, { name }: Owner, upgraded: string): boolean => {
+const wasStoppedByUpgrade = (inside: Inside, { name }: ServiceOwner, upgraded: string): boolean => {
   const { units = [], stops = [] } = inside.examined?.upgrades ?? {}
   const at = stops.find((one) => one.name === name)?.at
   const file = upgraded.replace(/@.*\./, '@.')
@@ -168,7 +177,10 @@ const wasStoppedByUpgrade = (inside: Inside, { name }: Owner, upgraded: string):
 }
 
 /** systemd stops a unit together with a unit that it requires, and a package starts only its own again. */
-export const diagnoseUpgradeStop = (inside: Inside, service: Owner): Found | undefined => {
+export const diagnoseUpgradeStop = (
+  inside: Inside,
+  service: ServiceOwner,
+): FoundCause | undefined => {
   const required = examinedIn(inside, service)?.runningNeeds.find((name) =>
     wasStoppedByUpgrade(inside, service, name),
   )
@@ -176,8 +188,8 @@ export const diagnoseUpgradeStop = (inside: Inside, service: Owner): Found | und
 }
 
 /** Explains a guest whose Docker does not run. A daemon that has failed has an incident of its own. */
-export const diagnoseDocker = (inside: Inside): Found => {
-  const service: Owner = { kind: 'unit', name: 'docker.service' }
+export const diagnoseDocker = (inside: Inside): FoundCause => {
+  const service: ServiceOwner = { kind: 'unit', name: 'docker.service' }
   if (inside.examined?.isInstalling) return { reason: 'installing' }
   const isAfterUpgrade = [service.name, 'containerd.service'].some((name) =>
     wasStoppedByUpgrade(inside, service, name),
@@ -195,9 +207,9 @@ const WAS: Record<MountFault['is'], string> = {
 /** Words all that a service lacks now as it would be told afterwards: `/data was full`. */
 export const describeLacks = (
   inside: Inside,
-  service: Owner | undefined,
+  service: ServiceOwner | undefined,
   kind: Machine['kind'],
-  stalled: readonly Owner[],
+  stalled: readonly ServiceOwner[],
 ): string[] => [
   ...stalled
     .filter((one) => !isSameService(one, service))

@@ -13,7 +13,7 @@ import { nameService } from '../../cluster/applications/find.ts'
 import { listRemoved } from '../../cluster/applications/removed.ts'
 import type { WorkingVersion } from '../../cluster/changes/working-version.ts'
 import type { CheckState } from '../../cluster/checks/types.ts'
-import type { Inside, Owner } from '../../cluster/inside/types.ts'
+import type { Inside, ServiceOwner } from '../../cluster/inside/types.ts'
 import { machineKey } from '../../cluster/machine.ts'
 import type { MachineState } from '../../cluster/state/machines.ts'
 import { selectOwnFlaw } from './at-fault.ts'
@@ -28,7 +28,7 @@ import {
 import { isBooting, isUnderMaintenance } from './evidence/excuses.ts'
 import { hasWorkingClients, listChecksOf } from './evidence/need-states.ts'
 import { examinedIn, isSameService } from './evidence/target.ts'
-import type { Evidence } from './evidence/types.ts'
+import type { OutageEvidence } from './evidence/types.ts'
 import { meaningOf, rankReason } from './reasons.ts'
 import type { Diagnosis, Outage, Restraint } from './record.ts'
 import { isStrong, type Suspect } from './record.ts'
@@ -36,7 +36,7 @@ import type { OutageScene } from './scene.ts'
 import { listSuspectsAround } from './suspects/around.ts'
 import { listInsideSuspects } from './suspects/inside.ts'
 import { rankSuspects } from './suspects/rank.ts'
-import type { Failure } from './suspects/types.ts'
+import type { FailingProblem } from './suspects/types.ts'
 import { listUpdateSuspects } from './suspects/updates.ts'
 import { diagnoseUnchecked, restrainUnchecked } from './unchecked.ts'
 
@@ -46,7 +46,7 @@ export type Diagnosed = { state: CheckState; diagnosis: Diagnosis }
 export const recordChecked = (
   states: readonly CheckState[],
   scene: OutageScene,
-): { outage: Outage; diagnosed: Diagnosed[]; evidence: Evidence } => {
+): { outage: Outage; diagnosed: Diagnosed[]; evidence: OutageEvidence } => {
   const diagnosed = diagnoseAll(states, scene)
   const diagnoses = diagnosed.map(({ diagnosis }) => diagnosis)
   const evidence = evidenceFor(diagnosed[0]?.state ?? states[0]!, scene)
@@ -81,7 +81,7 @@ export const recordChecked = (
 
 /** Evidence and reason for a service without a check. Returns undefined while the service works. */
 export const recordUnchecked = (
-  service: Owner,
+  service: ServiceOwner,
   inside: Inside,
   guest: MachineState,
   scene: OutageScene,
@@ -111,7 +111,7 @@ export const recordUnchecked = (
 }
 
 /** Suspects: all changes that may have caused a failure, the likeliest first. */
-export const findSuspects = (problem: Failure, scene: OutageScene): Suspect[] => {
+export const findSuspects = (problem: FailingProblem, scene: OutageScene): Suspect[] => {
   const inside = listInsideSuspects(problem, scene)
   const around = inside.some(isStrong) ? [] : listSuspectsAround(problem, scene)
   return rankSuspects([...inside, ...around, ...listUpdateSuspects(problem, scene)])
@@ -159,7 +159,7 @@ const isDisabled = (
 
 const findRestraint = (
   diagnoses: readonly Diagnosis[],
-  { guest, state, inside }: Evidence,
+  { guest, state, inside }: OutageEvidence,
   scene: OutageScene,
 ): Restraint | undefined => {
   if (!guest || state.check.type === 'push') return undefined
@@ -180,7 +180,7 @@ const findRestraint = (
 
 /** The restart of a needed service obeys what the owner has set for it, and for the services that wait for it. */
 const restrainRestart = (
-  service: Owner,
+  service: ServiceOwner,
   guest: MachineState,
   dependents: readonly CheckState[],
   scene: OutageScene,

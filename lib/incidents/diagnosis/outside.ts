@@ -1,7 +1,7 @@
 /** What the result of a check and the node of its guest tell without a look inside. Pure. */
 import { minutes, seconds } from '../../base/clock.ts'
 import type { ResultCode } from '../../cluster/checks/types.ts'
-import type { Evidence, Found } from './evidence/types.ts'
+import type { FoundCause, OutageEvidence } from './evidence/types.ts'
 
 /** The service gave no answer, or one that a restart could change. */
 const OUTAGES: readonly (ResultCode | undefined)[] = [
@@ -14,13 +14,13 @@ const OUTAGES: readonly (ResultCode | undefined)[] = [
 ]
 const NO_NAME: readonly (ResultCode | undefined)[] = ['unknown-name', 'no-resolver']
 
-export const isOutage = ({ state }: Evidence): boolean => OUTAGES.includes(state.last?.code)
+export const isOutage = ({ state }: OutageEvidence): boolean => OUTAGES.includes(state.last?.code)
 
 /** Proxmox leaves the page cache out of the memory of a container, so this share is really in use. */
 const MEMORY_FULL = 0.98
 
 /** The node sees the memory of a VM as full once the VM has touched it, so only containers are judged. */
-export const isMemoryFull = ({ guest }: Evidence): boolean =>
+export const isMemoryFull = ({ guest }: OutageEvidence): boolean =>
   guest?.kind === 'lxc' &&
   guest.memory !== undefined &&
   guest.memory.used >= guest.memory.total * MEMORY_FULL
@@ -28,14 +28,14 @@ export const isMemoryFull = ({ guest }: Evidence): boolean =>
 /** A check fails within this time after the start of a VM that never comes up. */
 const AFTER_START_MS = minutes(5)
 
-const hasNotBooted = ({ guest, state, isGuestSilent, now }: Evidence): boolean => {
+const hasNotBooted = ({ guest, state, isGuestSilent, now }: OutageEvidence): boolean => {
   if (guest?.kind !== 'qemu' || guest.uptime === undefined || !isGuestSilent) return false
   const startedAt = now - seconds(guest.uptime)
   return (state.passedAt ?? 0) < startedAt && state.since < startedAt + AFTER_START_MS
 }
 
 /** Finds what the node can tell about a guest that Jarvis could not look into. */
-export const diagnoseGuest = (evidence: Evidence): Found | undefined => {
+export const diagnoseGuest = (evidence: OutageEvidence): FoundCause | undefined => {
   if (evidence.guest?.word === 'suspended') return { reason: 'asleep' }
   if (evidence.guest?.word === 'paused') return { reason: 'vm-paused' }
   if (evidence.isVmSilent) return { reason: 'vm-frozen' }
@@ -45,13 +45,13 @@ export const diagnoseGuest = (evidence: Evidence): Found | undefined => {
   return undefined
 }
 
-export const diagnoseFromOutside = ({ state, proxy }: Evidence): Found | undefined => {
+export const diagnoseFromOutside = ({ state, proxy }: OutageEvidence): FoundCause | undefined => {
   if (!state.hasPassed) return undefined
   if (NO_NAME.includes(state.last?.code)) return { reason: 'no-name' }
   return proxy?.isDead ? { reason: 'proxy-dead', detail: proxy.name } : undefined
 }
 
-export const diagnoseAddress = ({ move }: Evidence): Found | undefined => {
+export const diagnoseAddress = ({ move }: OutageEvidence): FoundCause | undefined => {
   if (!move) return undefined
   const { from, to } = move
   return to

@@ -808,20 +808,20 @@ const meanings = {
   },
 } satisfies Record<string, Meaning>
 
-export type Reason = keyof typeof meanings
+export type OutageReason = keyof typeof meanings
 
-export const reasons = Object.keys(meanings) as Reason[]
+export const reasons = Object.keys(meanings) as OutageReason[]
 
-export const meaningOf = (reason: Reason): Meaning => meanings[reason]
+export const meaningOf = (reason: OutageReason): Meaning => meanings[reason]
 
 /** Returns what had happened, for a recovery. */
-export const describePast = (reason: Reason, detail = '', subject = 'It'): string =>
+export const describePast = (reason: OutageReason, detail = '', subject = 'It'): string =>
   meaningOf(reason)
     .past.replace('{it}', () => subject)
     .replace('{detail}', () => detail)
 
 /** What Jarvis can repair comes first, then what a person can, then what only explains. */
-export const rankReason = (reason: Reason): number => {
+export const rankReason = (reason: OutageReason): number => {
   const { step, says } = meaningOf(reason)
   if (step && !step.isDiscouraged) return step.runs === 'at-once' ? 0 : 1
   return says ? 2 : 3

@@ -8,15 +8,15 @@ import type {
   SettingChange,
   SmallestRevert,
 } from '../../cluster/changes/types.ts'
-import type { Owner } from '../../cluster/inside/types.ts'
+import type { ServiceOwner } from '../../cluster/inside/types.ts'
 import type { RecentUpdate } from '../../cluster/state/past.ts'
 import type { Flaw } from './errors/flaws.ts'
-import type { Answer } from './evidence/types.ts'
-import type { Cause, Reason } from './reasons.ts'
+import type { InsideAnswer } from './evidence/types.ts'
+import type { Cause, OutageReason } from './reasons.ts'
 import { meaningOf } from './reasons.ts'
 
 /** What the examination has shown of a service that runs and fails. */
-export type Signs = {
+export type FailureSigns = {
   /** The first failure of its check. */
   since: number
   /** The setting of its check. */
@@ -32,36 +32,36 @@ export type Signs = {
   /** It has failed twice when it was asked from inside its guest. */
   failsInside: boolean
   /** What it has last answered there. */
-  answer?: Answer | undefined
+  answer?: InsideAnswer | undefined
   /** Another check of the same unit or container passes. */
   servesOthers: boolean
 }
 
 /** A service that another one needs, in any guest. `machine` is a key without its site. `name` includes the guest if that is another one. */
-export type Need = { machine: string; service: Owner; name: string }
+export type NeededService = { machine: string; service: ServiceOwner; name: string }
 
 export type Diagnosis = {
-  reason: Reason
+  reason: OutageReason
   cause: Cause
   /** What the words of its reason need, such as a name, a code or a path. */
   detail?: string | undefined
   /** The unit or container to repair. */
-  service: Owner | undefined
+  service: ServiceOwner | undefined
   /** The services of the same application that were stopped together with it. */
-  stoppedWith?: readonly Owner[] | undefined
+  stoppedWith?: readonly ServiceOwner[] | undefined
   /** The name of a check or guest that has failed in the same minutes, and that the service may need. */
   suspectedNeed?: string | undefined
   /** When something that the service needs, or may need, last came back. */
   needBackAt?: number | undefined
   /** What the decisive line of its log proves, and whose log that is, if not its own. */
   flaw?: Flaw | undefined
-  errorIn?: Need | undefined
+  errorIn?: NeededService | undefined
   /** It is seen to be down or to hang, and so gets the incident and the repair. */
-  failedNeed?: Need | undefined
+  failedNeed?: NeededService | undefined
   /** It runs, and may still be at fault, so its restart is offered. */
-  doubtfulNeed?: Need | undefined
+  doubtfulNeed?: NeededService | undefined
   /** Only a service with a check is examined. */
-  signs?: Signs | undefined
+  signs?: FailureSigns | undefined
 }
 
 /** A fact that leaves every step to a person, whatever the reason of the outage is. */

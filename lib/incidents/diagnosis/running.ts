@@ -3,7 +3,7 @@
 import { isWithin, minutes, seconds } from '../../base/clock.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { isWebServer } from '../../cluster/checks/names.ts'
-import type { ExaminedService, Inside, Owner } from '../../cluster/inside/types.ts'
+import type { ExaminedService, Inside, ServiceOwner } from '../../cluster/inside/types.ts'
 import { keepsRestarting } from './crashes.ts'
 import {
   activityIn,
@@ -19,7 +19,7 @@ import {
   streakOf,
 } from './evidence/samples.ts'
 import { examinedIn, isSameService, isSurelyBefore, stalledIn } from './evidence/target.ts'
-import type { Evidence, Found, Sample } from './evidence/types.ts'
+import type { CheckSample, FoundCause, OutageEvidence } from './evidence/types.ts'
 import {
   diagnoseLostNetwork,
   diagnoseUnmetNeed,
@@ -44,9 +44,9 @@ const BAD_GATEWAY: readonly (number | undefined)[] = [502, 504]
 
 /** Returns the samples if they are about the present run of the service, and none otherwise. */
 const selectCurrentSamples = (
-  { examination, now }: Evidence,
+  { examination, now }: OutageEvidence,
   examined: ExaminedService | undefined,
-): readonly Sample[] => {
+): readonly CheckSample[] => {
   const samples = examination?.samples ?? []
   const newest = samples.at(-1)
   const isCurrent =
@@ -55,7 +55,7 @@ const selectCurrentSamples = (
 }
 
 /** A service that has just recovered passes inside too, until its check runs again. */
-const worksOnlyInside = (samples: readonly Sample[], { state }: Evidence): boolean => {
+const worksOnlyInside = (samples: readonly CheckSample[], { state }: OutageEvidence): boolean => {
   const passing = streakOf(samples, (one) => one.answer?.is === 'passes')
   // A sample has the time of its look, and its answer may have come much later.
   const [, second] = passing
@@ -66,9 +66,9 @@ const worksOnlyInside = (samples: readonly Sample[], { state }: Evidence): boole
 
 /** Docker holds the port of a container also before that listens, but drops no packets. */
 export const seemsFiltered = (
-  sample: Sample,
-  { state }: Evidence,
-  service: Owner | undefined,
+  sample: CheckSample,
+  { state }: OutageEvidence,
+  service: ServiceOwner | undefined,
 ): boolean =>
   (service?.kind !== 'container' || state.last?.code === 'timeout') &&
   sample.isListening === true &&
@@ -77,7 +77,7 @@ export const seemsFiltered = (
 
 /** A service that starts before its network may miss an address. Only its first run after the boot is excused by that. */
 const hasMissedAddress = (
-  { now, guest, state, examination, servesOthers }: Evidence,
+  { now, guest, state, examination, servesOthers }: OutageEvidence,
   inside: Inside,
   port = 0,
 ): boolean => {
@@ -88,17 +88,21 @@ const hasMissedAddress = (
 }
 
 /** Docker opens a published port before its container starts, so no slow start can explain that it is closed. */
-const isUnpublished = ({ state }: Evidence, inside: Inside, service: Owner | undefined): boolean =>
+const isUnpublished = (
+  { state }: OutageEvidence,
+  inside: Inside,
+  service: ServiceOwner | undefined,
+): boolean =>
   state.hasPassed === true &&
   isSameService(state.owner, service) &&
   inside.containers?.find(({ name }) => name === service?.name)?.member?.hasOwnNetwork === true &&
   !inside.ports.some(({ port }) => port === state.check.port)
 
 export const diagnoseRunning = (
-  evidence: Evidence,
+  evidence: OutageEvidence,
   inside: Inside,
-  service: Owner | undefined,
-): Found => {
+  service: ServiceOwner | undefined,
+): FoundCause => {
   const { state, diskFaults, failedServices, servesOthers } = evidence
   const examined = examinedIn(inside, service)
   const samples = selectCurrentSamples(evidence, examined)
@@ -159,15 +163,15 @@ export const diagnoseRunning = (
 
 /** Finds a web server that gets no answer from its application, which has worked since its own start. */
 const diagnoseApplication = (
-  { state, stalledServices }: Evidence,
+  { state, stalledServices }: OutageEvidence,
   inside: Inside,
-  server: Owner,
-  samples: readonly Sample[],
-): Found | undefined => {
+  server: ServiceOwner,
+  samples: readonly CheckSample[],
+): FoundCause | undefined => {
   const service = findApplicationBehind(inside, server)
   const { startedAt = Number.POSITIVE_INFINITY, processes } = examinedIn(inside, service) ?? {}
   const hasWorked = Boolean(processes?.count) && startedAt < (state.passedAt ?? 0)
-  const isWaiting = (sample: Sample): boolean =>
+  const isWaiting = (sample: CheckSample): boolean =>
     BAD_GATEWAY.includes(sample.answer?.status) || (isSilent(sample) && !isQueued(sample))
   // The application may itself wait for a database.
   const isAlone = stalledServices.every((one) => isSameService(one, service))
@@ -177,9 +181,9 @@ const diagnoseApplication = (
 
 /** Finds a service that takes requests and idles, while the clients of another service wait. */
 const diagnoseWaiting = (
-  { stalledServices: [stalled] }: Evidence,
-  samples: readonly Sample[],
-): Found | undefined => {
+  { stalledServices: [stalled] }: OutageEvidence,
+  samples: readonly CheckSample[],
+): FoundCause | undefined => {
   const newest = samples.at(-1)
   const { hasWorked, idleMs } = activityIn(samples)
   const isIdle = !hasWorked || idleMs >= WAITS_AFTER_MS
@@ -189,8 +193,8 @@ const diagnoseWaiting = (
 
 /** True if the service answers with the error that it had before its restart, and a start does not explain that. */
 const repeatsError = (
-  { examination, state, inside }: Evidence,
-  samples: readonly Sample[],
+  { examination, state, inside }: OutageEvidence,
+  samples: readonly CheckSample[],
 ): boolean => {
   const { answer } = samples.at(-1) ?? {}
   const { answer: former, service, at = 0 } = examination?.beforeRestart ?? {}
@@ -205,10 +209,10 @@ const repeatsError = (
 
 /** Explains a service that has not worked since its start. Returns undefined for any other service. */
 const diagnoseUnready = (
-  evidence: Evidence,
+  evidence: OutageEvidence,
   examined: ExaminedService,
-  samples: readonly Sample[],
-): Found | undefined => {
+  samples: readonly CheckSample[],
+): FoundCause | undefined => {
   const { now, state, examination, inside } = evidence
   const { startedAt, processes } = examined
   const { answer } = samples.at(-1) ?? {}
@@ -249,7 +253,10 @@ const diagnoseUnready = (
 const HTTPS_PORT = 443
 
 /** Many images hold a web server together with its application. A proxy for other services has the port of HTTPS. */
-const holdsItsApplication = (service: Owner, { inside, needs = [] }: Evidence): boolean =>
+const holdsItsApplication = (
+  service: ServiceOwner,
+  { inside, needs = [] }: OutageEvidence,
+): boolean =>
   service.kind === 'container' &&
   !isWebServer(service) &&
   needs.every(({ need }) => isStore(need.service)) &&
@@ -257,10 +264,10 @@ const holdsItsApplication = (service: Owner, { inside, needs = [] }: Evidence): 
 
 /** Explains a service that has worked since its last start, and now fails. */
 const diagnoseUnresponsive = (
-  evidence: Evidence,
+  evidence: OutageEvidence,
   examined: ExaminedService,
-  samples: readonly Sample[],
-): Found => {
+  samples: readonly CheckSample[],
+): FoundCause => {
   const { now, state, inside, guest, servesOthers } = evidence
   const newest = samples.at(-1)
   const answer = newest?.answer
@@ -293,7 +300,7 @@ const diagnoseUnresponsive = (
   if (isWaiting) return { reason: 'watching' }
   // Its silence proves nothing for the time in which it may have waited for one that has recovered since.
   const stalledNow = [...stalledIn(inside), ...evidence.stalledServices]
-  const isSilentByItself = (sample: Sample): boolean =>
+  const isSilentByItself = (sample: CheckSample): boolean =>
     isSilent(sample) &&
     (sample.stalled ?? []).every((was) => stalledNow.some((one) => isSameService(one, was)))
   const silence = streakOf(samples, isSilentByItself)

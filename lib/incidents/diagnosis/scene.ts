@@ -5,9 +5,9 @@ import { isKeyOf, parseKey } from '../../base/keys.ts'
 import type { Evidence } from '../../base/sentences/problem.ts'
 import type { ApplicationsOf } from '../../cluster/applications/types.ts'
 import type { Changes } from '../../cluster/changes/changes.ts'
-import type { Span } from '../../cluster/changes/types.ts'
+import type { TimeSpan } from '../../cluster/changes/types.ts'
 import type { CheckState } from '../../cluster/checks/types.ts'
-import type { Inventory } from '../../cluster/guest-inventory.ts'
+import type { GuestInventory } from '../../cluster/guest-inventory.ts'
 import type { Insides } from '../../cluster/inside/types.ts'
 import type { Vmid } from '../../cluster/proxmox/types.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
@@ -49,11 +49,11 @@ export type OutageScene = {
   /** The checks of this site; their `guest` is a bare VMID. */
   checks?: readonly CheckState[] | undefined
   /** From the configuration of a guest; undefined until that is read. */
-  hardwareOf?: Inventory['of'] | undefined
+  hardwareOf?: GuestInventory['of'] | undefined
   /** Whether a container has the feature `nesting`. */
   hasNesting?: ((vmid: Vmid) => boolean) | undefined
   /** Whether Jarvis was writing a repair into the machine at the time of a change. */
-  isOwnRepair?: ((machine: string, change: Span) => boolean) | undefined
+  isOwnRepair?: ((machine: string, change: TimeSpan) => boolean) | undefined
   /** Those on probation, the newest first. */
   recentUpdates?: readonly RecentUpdate[] | undefined
   /** Whether Jarvis restores, updates or rolls back the guest now. */

@@ -8,17 +8,17 @@ import {
   isCoreOrAddOn,
   WORK_WORDS,
 } from '../../cluster/inside/home-assistant.ts'
-import type { Inside, Owner } from '../../cluster/inside/types.ts'
+import type { Inside, ServiceOwner } from '../../cluster/inside/types.ts'
 import { HANGS_AFTER_MS } from './evidence/samples.ts'
 import { examinedIn } from './evidence/target.ts'
-import type { Found } from './evidence/types.ts'
+import type { FoundCause } from './evidence/types.ts'
 
 /** Reads the state of a unit or container, with or without a check. Returns undefined while it runs. */
-export const diagnoseState = (service: Owner, inside: Inside): Found | undefined =>
+export const diagnoseState = (service: ServiceOwner, inside: Inside): FoundCause | undefined =>
   service.kind === 'unit' ? diagnoseUnit(service, inside) : diagnoseContainer(service, inside)
 
 /** Returns undefined while the unit is active, and if its state is unknown. */
-const diagnoseUnit = (service: Owner, inside: Inside): Found | undefined => {
+const diagnoseUnit = (service: ServiceOwner, inside: Inside): FoundCause | undefined => {
   const { units, incomplete } = inside
   const unit = units?.find(({ name }) => name === service.name)
   if (unit?.state !== 'active' && examinedIn(inside, service)?.isInvalid)
@@ -40,9 +40,9 @@ const diagnoseUnit = (service: Owner, inside: Inside): Found | undefined => {
 const COMMON_FAULT_FROM = 3
 
 const diagnoseContainer = (
-  { name }: Owner,
+  { name }: ServiceOwner,
   { containers, incomplete }: Inside,
-): Found | undefined => {
+): FoundCause | undefined => {
   const container = containers?.find((one) => one.name === name)
   if (!container && incomplete?.includes('containers')) return undefined
   if (!container) return { reason: containers ? 'removed' : 'no-docker' }
@@ -66,7 +66,7 @@ export const STARTS_WITHIN_MS = minutes(30)
 const FROZEN_AFTER_MS = seconds(10)
 
 /** Proves the hang of a service that Jarvis cannot ask, by its processes and its waiting clients. */
-export const diagnoseHang = (service: Owner, inside: Inside): Found | undefined => {
+export const diagnoseHang = (service: ServiceOwner, inside: Inside): FoundCause | undefined => {
   const examined = examinedIn(inside, service)
   if (!examined?.stalledSince) return undefined
   const stalledMs = inside.at - examined.stalledSince
@@ -79,9 +79,9 @@ export const diagnoseHang = (service: Owner, inside: Inside): Found | undefined 
 
 /** A start by the Supervisor excuses nothing, because its watchdog keeps starting a Core that does not come up. */
 export const diagnoseSupervisorWork = (
-  { name }: Owner,
+  { name }: ServiceOwner,
   { supervisor }: Inside,
-): Found | undefined => {
+): FoundCause | undefined => {
   const work = isCoreOrAddOn(name) ? findWork(supervisor, name) : undefined
   return work && work !== 'start'
     ? { reason: 'supervisor-busy', detail: WORK_WORDS[work] }
@@ -89,7 +89,7 @@ export const diagnoseSupervisorWork = (
 }
 
 /** Home Assistant serves its page as usual in these modes, so no check detects them. */
-export const diagnoseMode = ({ name }: Owner, inside: Inside): Found | undefined => {
+export const diagnoseMode = ({ name }: ServiceOwner, inside: Inside): FoundCause | undefined => {
   const mode = findMode(name, inside)
   return mode === 'recovery' || mode === 'safe' ? { reason: `${mode}-mode` } : undefined
 }

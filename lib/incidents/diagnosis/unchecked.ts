@@ -8,13 +8,13 @@ import {
   type GuestUnit,
   type Inside,
   LASTS_MS,
-  type Owner,
+  type ServiceOwner,
 } from '../../cluster/inside/types.ts'
 import { machineKey } from '../../cluster/machine.ts'
 import type { MachineState } from '../../cluster/state/machines.ts'
 import { problemOfService } from './evidence/collect.ts'
 import { examinedIn } from './evidence/target.ts'
-import type { Found } from './evidence/types.ts'
+import type { FoundCause } from './evidence/types.ts'
 import type { Outage } from './record.ts'
 import type { OutageScene } from './scene.ts'
 import { isOpen } from './scene.ts'
@@ -27,10 +27,10 @@ const FORGOTTEN_MS = days(1)
 
 /** Returns undefined while the service works. `wasReported`: it has an open incident. `isNeeded`: a check is down for want of it. */
 export const diagnoseUnchecked = (
-  service: Owner,
+  service: ServiceOwner,
   inside: Inside,
   { wasReported, isNeeded }: { wasReported: boolean; isNeeded: boolean },
-): Found | undefined => {
+): FoundCause | undefined => {
   const { unit, container } = findState(service, inside)
   if (unit) return diagnoseState(service, inside) ?? { reason: 'unproven' }
   if (container && (container.state !== 'running' || container.isLooping))
@@ -49,7 +49,7 @@ export const diagnoseUnchecked = (
 }
 
 /** A service works again once one process has lasted a minute with its former ports open. */
-const diagnoseRecovery = (service: Owner, inside: Inside): Found | undefined => {
+const diagnoseRecovery = (service: ServiceOwner, inside: Inside): FoundCause | undefined => {
   // A look that has run out of time proves nothing.
   const examined = examinedIn(inside, service)
   const ageMs = examined ? inside.at - (examined.startedAt ?? 0) : 0
@@ -61,7 +61,7 @@ const diagnoseRecovery = (service: Owner, inside: Inside): Found | undefined => 
 
 /** Says what leaves the start of a service that has ended to a person, or limits it to one try. */
 export const restrainUnchecked = (
-  service: Owner,
+  service: ServiceOwner,
   inside: Inside,
   guest: MachineState,
   scene: OutageScene,
@@ -82,7 +82,7 @@ export const restrainUnchecked = (
 
 /** A unit is found only while it is down. */
 const findState = (
-  { kind, name }: Owner,
+  { kind, name }: ServiceOwner,
   inside: Inside,
 ): { unit?: GuestUnit | undefined; container?: GuestContainer | undefined } =>
   kind === 'unit'

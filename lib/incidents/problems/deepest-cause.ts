@@ -18,7 +18,7 @@ import { guestOf, isOfSameOutage, isTroubled } from '../diagnosis/evidence/faili
 import type { CheckGroup } from '../diagnosis/evidence/groups.ts'
 import { listChecksOf } from '../diagnosis/evidence/need-states.ts'
 import { serviceOf } from '../diagnosis/evidence/target.ts'
-import type { Need } from '../diagnosis/record.ts'
+import type { NeededService } from '../diagnosis/record.ts'
 import { shareOf } from '../diagnosis/scene.ts'
 import { nameKind, SERVICE_KINDS } from '../diagnosis/service-kinds.ts'
 import type { Problem } from './problems.ts'
@@ -129,7 +129,7 @@ export const createCauses = (
   }
 
   const withIds = (ids: readonly string[]): Problem[] => ids.flatMap((id) => byId.get(id) ?? [])
-  const findFailedNeed = (state: CheckState): Need | undefined => {
+  const findFailedNeed = (state: CheckState): NeededService | undefined => {
     const { cause, failedNeed } = diagnosisOf(state, scene) ?? {}
     return cause === 'dependency' ? failedNeed : undefined
   }

@@ -4,7 +4,7 @@ import type { ToolName } from '../../base/tools/generated.ts'
 import type { Repair } from '../repairs/repair.ts'
 import type { ManualFor, Reasoned } from './manual.ts'
 import type { Threshold } from './thresholds.ts'
-import type { FindingButton, Rule } from './types.ts'
+import type { FindingButton, ProblemRule } from './types.ts'
 
 type Timing = {
   /** How long it must be seen before it is reported, in ms. */
@@ -56,13 +56,13 @@ type More = Fixes & {
 }
 
 export type Definition<Own extends string = never> = Timing &
-  More & { title: string; isAdvice: boolean; rule: Rule<Own> }
+  More & { title: string; isAdvice: boolean; rule: ProblemRule<Own> }
 
 const problem =
   (isAdvice: boolean) =>
   <Own extends string = never>(
     title: string,
-    rule: Rule<Own>,
+    rule: ProblemRule<Own>,
     timing: Timing,
     more: More,
   ): Definition<Own> => ({ title, isAdvice, rule, ...timing, ...more })

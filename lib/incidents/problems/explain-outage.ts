@@ -22,7 +22,7 @@ import {
 import { applicationsIn, namesOf } from '../diagnosis/evidence/failing-checks.ts'
 import type { CheckGroup } from '../diagnosis/evidence/groups.ts'
 import { examinedIn, isSameService, serviceOf } from '../diagnosis/evidence/target.ts'
-import type { Answer, Evidence as Facts } from '../diagnosis/evidence/types.ts'
+import type { OutageEvidence as Facts, InsideAnswer } from '../diagnosis/evidence/types.ts'
 import { isStore, listStartedSince } from '../diagnosis/needs.ts'
 import { type Diagnosed, recordChecked } from '../diagnosis/outages.ts'
 import { CAUSE_WORDS, describePast, meaningOf } from '../diagnosis/reasons.ts'
@@ -35,7 +35,7 @@ import type { Assessment, Evidence, Scene } from './types.ts'
 const EXAMINED_MS = minutes(2)
 
 /** `circumstance` continues "is down", and `sentence` follows it. `facts` follow the results of the checks. */
-export type Explanation = Partial<Assessment> & {
+export type OutageExplanation = Partial<Assessment> & {
   circumstance?: string
   sentence?: string | undefined
   facts?: Evidence[]
@@ -92,7 +92,7 @@ const quoteResult = ({ cause, reason }: Diagnosis, { state }: Facts): string[] =
     ? [withStop(`The check reports: ${harmless(state.last?.text)}`)]
     : []
 
-const ANSWER_WORDS: Record<Answer['is'], string> = {
+const ANSWER_WORDS: Record<InsideAnswer['is'], string> = {
   passes: 'it answers',
   slow: 'it answers too late',
   error: 'it answers with an error',
@@ -204,7 +204,7 @@ const isMild = ({ reason, flaw, service }: Diagnosis, { inside, state, now }: Fa
   return isStarting && !flaw && !hasCrashed && now - state.since < SLOW_START_MS
 }
 
-const DURING_BACKUP: Explanation = {
+const DURING_BACKUP: OutageExplanation = {
   circumstance: ' during the backup of its guest',
   severity: 'warn',
   mayRepair: false,
@@ -212,7 +212,7 @@ const DURING_BACKUP: Explanation = {
     'The backup may be slowing it down. Jarvis changes nothing in the guest until the backup has ended. To get the service back sooner, cancel the backup.',
 }
 
-const explainShutdown = ({ vmid }: GuestState, scene: Scene): Explanation => ({
+const explainShutdown = ({ vmid }: GuestState, scene: Scene): OutageExplanation => ({
   circumstance: ', because its guest has been shut down',
   severity: 'info',
   mayRepair: false,
@@ -221,7 +221,7 @@ const explainShutdown = ({ vmid }: GuestState, scene: Scene): Explanation => ({
 })
 
 /** Its owner most likely knows, so this wakes nobody. */
-const explainRemoval = (outage: Outage, guest: MachineState): Explanation => {
+const explainRemoval = (outage: Outage, guest: MachineState): OutageExplanation => {
   const isOne = outage.removed?.length === 1
   return {
     outage,
@@ -234,7 +234,10 @@ const explainRemoval = (outage: Outage, guest: MachineState): Explanation => {
 }
 
 /** Explains the checks of one outage. Returns undefined while their failure is no alarm. */
-export const explain = ({ id, states }: CheckGroup, scene: Scene): Explanation | undefined => {
+export const explain = (
+  { id, states }: CheckGroup,
+  scene: Scene,
+): OutageExplanation | undefined => {
   const severity = scene.severityOf?.(id)
   const isOpen = scene.sinceOf?.(id) !== undefined
   const { outage, diagnosed: all, evidence: facts } = recordChecked(states, scene)
@@ -273,7 +276,7 @@ export const explain = ({ id, states }: CheckGroup, scene: Scene): Explanation |
     diagnosis.service &&
     programs.length <= 1 &&
     !facts.needs?.some(({ need }) => !isStore(need.service))
-  const explanation: Explanation = {
+  const explanation: OutageExplanation = {
     outage,
     sentence,
     words: {

@@ -7,8 +7,8 @@ import type { Probed, ProbeResults } from '../../cluster/probes/results.ts'
 import type { ClusterFacts, NodeFacts } from '../../cluster/probes/topics.ts'
 import type { NodeState } from '../../cluster/state/types.ts'
 import { nodeKey, onlineNodes, seesNode } from './scene.ts'
-import type { Limits } from './thresholds.ts'
-import type { Assessment, Finding, NodeTopic, Rule, Scene } from './types.ts'
+import type { ThresholdValues } from './thresholds.ts'
+import type { Assessment, Finding, NodeTopic, ProblemRule, Scene } from './types.ts'
 
 export type Fact<K> = K extends OwnProbe<infer Value> ? Value : NodeFacts[K & keyof NodeFacts]
 
@@ -22,7 +22,7 @@ export const factOn = <K extends NodeTopic>(probes: ProbeResults, topic: K, node
 export const nodeFactRule = <K extends NodeTopic, Own extends string = never>(
   topic: K,
   judge: (value: Fact<K>, node: NodeState, scene: Scene<Own>) => Assessment[],
-): Rule<Own> => ({
+): ProblemRule<Own> => ({
   reads: topic,
   find: (scene) =>
     onlineNodes(scene).flatMap((node) => {
@@ -37,7 +37,7 @@ export const partRule = <K extends NodeTopic>(
   topic: K,
   judge: (value: Fact<K>, node: NodeState, scene: Scene) => Assessment[],
   isJudged: (value: Fact<K>, detail: string, node: NodeState, scene: Scene) => boolean,
-): Rule => ({
+): ProblemRule => ({
   ...nodeFactRule(topic, judge),
   seesPart(scene, object, detail) {
     const node = scene.snapshot.nodes.find((one) => nodeKey(one) === object)
@@ -57,7 +57,7 @@ export const about = (node: NodeState, found: Assessment): Finding => ({
 /** Judges each node that is on, with the thresholds that hold for it. */
 export const judgeNodes = <Own extends string = never>(
   scene: Scene<Own>,
-  judge: (node: NodeState, limits: Limits<Own>) => Assessment | undefined,
+  judge: (node: NodeState, limits: ThresholdValues<Own>) => Assessment | undefined,
 ): Finding[] =>
   onlineNodes(scene).flatMap((node) => {
     const found = judge(node, scene.thresholds(nodeKey(node)))
@@ -75,7 +75,7 @@ export const settingRule = <K extends NodeTopic>(
   topic: K,
   isMeant: (value: Fact<K>, node: string, scene: Scene) => boolean,
   describe: (nodes: string, scene: Scene) => Pick<Finding, 'name' | 'says' | 'nextStep'>,
-): Rule => ({
+): ProblemRule => ({
   reads: topic,
   find(scene) {
     const nodes = onlineNodes(scene).flatMap(({ name }) => {
@@ -99,7 +99,7 @@ export const settingRule = <K extends NodeTopic>(
 export const clusterFactRule = <K extends keyof ClusterFacts, Own extends string = never>(
   topic: K,
   judge: (value: ClusterFacts[K], scene: Scene<Own>) => Finding[],
-): Rule<Own> => ({
+): ProblemRule<Own> => ({
   reads: topic,
   find(scene) {
     const read = scene.probes.cluster(topic)

@@ -10,7 +10,7 @@ import { about, isKnownOn } from './fact-rules.ts'
 import { type ManualFor, sh } from './manual.ts'
 import { nodeKey, onlineNodes, seesNode } from './scene.ts'
 import { failedUnitRule } from './subjects/inside.ts'
-import type { Finding, Rule, Scene } from './types.ts'
+import type { Finding, ProblemRule, Scene } from './types.ts'
 import { pageLine } from './words.ts'
 
 const KIND = 'service.failed'
@@ -67,7 +67,7 @@ const findByProbe = (scene: Scene): Finding[] =>
 
 const byLook = failedUnitRule.onNodes
 
-export const failedOnNode: Rule = {
+export const failedOnNode: ProblemRule = {
   reads: 'failedUnits',
   find(scene) {
     // An owner's runbook for this kind also runs for a job.

@@ -1,5 +1,5 @@
 import { isOfProxmox } from '../../cluster/inside/node-units.ts'
-import type { Owner } from '../../cluster/inside/types.ts'
+import type { ServiceOwner } from '../../cluster/inside/types.ts'
 import { findFailed } from '../diagnosis/service-kinds.ts'
 import type { Problem } from './problems.ts'
 
@@ -8,7 +8,7 @@ export const failedServiceOf = ({
   kind,
   detail,
   outage,
-}: Pick<Problem, 'kind' | 'detail' | 'outage'>): Owner | undefined => {
+}: Pick<Problem, 'kind' | 'detail' | 'outage'>): ServiceOwner | undefined => {
   const failed = findFailed(kind)
   // No look examines the units of Proxmox.
   if (kind === 'service.failed' && isOfProxmox(detail ?? '')) return undefined

@@ -31,7 +31,7 @@ export const FULL_KINDS: readonly ProblemKind[] = [
   'pbs.datastore-full',
 ]
 
-export type Disk = DiskUse & {
+export type FullDisk = DiskUse & {
   /** The id of the problem that it has when it is full. */
   problem: string
   /** Untrusted. */
@@ -43,12 +43,12 @@ export type Disk = DiskUse & {
 /** A guest decides how many file systems it reports, and each may become a series. */
 const MOST_FILE_SYSTEMS = 10
 
-const rootDisk = (kind: ProblemKind, object: string, use: Use | undefined): Disk[] =>
+const rootDisk = (kind: ProblemKind, object: string, use: Use | undefined): FullDisk[] =>
   use
     ? [{ problem: `${kind} ${object}`, title: 'Root disk', subject: diskSubject(object), use }]
     : []
 
-const fileSystem = (object: string, { mount, bytes, inodes }: FileSystem): Disk => {
+const fileSystem = (object: string, { mount, bytes, inodes }: FileSystem): FullDisk => {
   const problem = `guest.filesystem ${object} ${mount}`
   const [space = 0, files = 0] = [shareOf(bytes), shareOf(inodes)]
   if (files <= space || space >= FULL)
@@ -62,7 +62,7 @@ const fileSystem = (object: string, { mount, bytes, inodes }: FileSystem): Disk 
   }
 }
 
-const ofGuest = (guest: GuestState, scene: Scene): Disk[] => {
+const ofGuest = (guest: GuestState, scene: Scene): FullDisk[] => {
   const object = guestKey(guest)
   if (guest.condition !== 'running' || !seesGuest(scene, object)) return []
   const inside = (scene.inside?.(guestKey(guest))?.fileSystems ?? [])
@@ -83,7 +83,7 @@ const seriesOfStorage = (
   return storage?.use && { subject: storageKey(storage), use: storage.use }
 }
 
-const thinPools = (node: NodeState, scene: Scene): Disk[] => {
+const thinPools = (node: NodeState, scene: Scene): FullDisk[] => {
   const pools = scene.probes.node('thinPools', node.name)
   return (pools.isKnown ? pools.value : []).map(({ name, data, metadata }) => {
     const storage = seriesOfStorage(
@@ -102,7 +102,7 @@ const thinPools = (node: NodeState, scene: Scene): Disk[] => {
   })
 }
 
-const zfsPools = (node: NodeState, scene: Scene): Disk[] => {
+const zfsPools = (node: NodeState, scene: Scene): FullDisk[] => {
   const pools = scene.probes.node('zfsPools', node.name)
   return (pools.isKnown ? pools.value : []).flatMap((pool) => {
     const use = spaceOf(node.name, pool, scene)
@@ -116,7 +116,7 @@ const zfsPools = (node: NodeState, scene: Scene): Disk[] => {
   })
 }
 
-const ofNode = (node: NodeState, scene: Scene): Disk[] =>
+const ofNode = (node: NodeState, scene: Scene): FullDisk[] =>
   seesNode(scene, nodeKey(node))
     ? [
         ...rootDisk('node.disk', nodeKey(node), node.root),
@@ -125,7 +125,7 @@ const ofNode = (node: NodeState, scene: Scene): Disk[] =>
       ]
     : []
 
-const ofStorage = (storage: StorageState, scene: Scene): Disk[] => {
+const ofStorage = (storage: StorageState, scene: Scene): FullDisk[] => {
   const { use } = storage
   const subject = storageKey(storage)
   if (!use || !seesStorage(scene, subject)) return []
@@ -135,7 +135,7 @@ const ofStorage = (storage: StorageState, scene: Scene): Disk[] => {
   ]
 }
 
-const datastores = (scene: Scene): Disk[] =>
+const datastores = (scene: Scene): FullDisk[] =>
   (scene.backupServers ?? []).flatMap(({ name: server, reading, failure }) =>
     (reading?.datastores ?? []).flatMap(({ name, use }) => {
       if (!use || failure) return []
@@ -147,7 +147,7 @@ const datastores = (scene: Scene): Disk[] =>
   )
 
 /** Only those with a current reading. */
-export const disksIn = (scene: Scene): Disk[] => [
+export const disksIn = (scene: Scene): FullDisk[] => [
   ...realGuests(scene).flatMap((guest) => ofGuest(guest, scene)),
   ...onlineNodes(scene).flatMap((node) => ofNode(node, scene)),
   ...scene.snapshot.storages.flatMap((storage) => ofStorage(storage, scene)),

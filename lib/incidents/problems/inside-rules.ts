@@ -16,8 +16,8 @@ import { isOpen, isUnderWork, seesMachine } from '../diagnosis/scene.ts'
 import { findFailed, nameKind } from '../diagnosis/service-kinds.ts'
 import { decideStep, isUnasked } from '../repairs/decide.ts'
 import { type Definition, lasting } from './define.ts'
-import { sh, type Target } from './manual.ts'
-import type { Assessment, Finding, Rule, Scene } from './types.ts'
+import { type ProblemTarget, sh } from './manual.ts'
+import type { Assessment, Finding, ProblemRule, Scene } from './types.ts'
 
 /** The look that confirms a new finding follows after a minute. */
 export const CONFIRMED = lasting(seconds(90), minutes(2))
@@ -31,7 +31,7 @@ export type Judge = (inside: Inside, guest: MachineState, scene: Scene) => Asses
 const isOnDisk = (part: InsidePart): boolean => part === 'fileSystems' || part === 'readOnly'
 
 /** The rule judges guests, and its twin judges nodes. */
-export type InsideRule = Rule & { onNodes: Rule }
+export type InsideRule = ProblemRule & { onNodes: ProblemRule }
 
 export const insideRule = (
   parts: readonly InsidePart[],
@@ -39,7 +39,7 @@ export const insideRule = (
   {
     outlastsStop = parts.some(isOnDisk),
     seesPart,
-  }: Pick<Rule, 'seesPart'> & { outlastsStop?: boolean } = {},
+  }: Pick<ProblemRule, 'seesPart'> & { outlastsStop?: boolean } = {},
 ): InsideRule => {
   const findIn = (machines: readonly MachineState[], scene: Scene): Finding[] =>
     machines.flatMap((machine) => {
@@ -50,7 +50,7 @@ export const insideRule = (
         (one): Finding => ({ object, name: nameMachine(machine), severity: 'warn', ...one }),
       )
     })
-  const rule: Rule = {
+  const rule: ProblemRule = {
     reads: 'inside',
     find: (scene) => findIn(scene.snapshot.guests, scene),
     sees(scene, object) {
@@ -66,7 +66,7 @@ export const insideRule = (
     },
   }
   if (seesPart) rule.seesPart = seesPart
-  const find: Rule['find'] = (scene) => findIn(listNodeMachines(scene.snapshot), scene)
+  const find: ProblemRule['find'] = (scene) => findIn(listNodeMachines(scene.snapshot), scene)
   return { ...rule, onNodes: { ...rule, find } }
 }
 
@@ -79,7 +79,7 @@ export const defineOnNodes = (ofGuests: Definition, title: string): Definition =
 }
 
 /** A kind of problem that a guest can have many times. `plural` names its findings. */
-export type Repeated = Pick<Rule, 'seesPart'> & {
+export type Repeated = Pick<ProblemRule, 'seesPart'> & {
   kind: string
   parts: readonly [InsidePart, ...InsidePart[]]
   plural: string
@@ -108,7 +108,7 @@ export const limitedRule = (repeated: Repeated): InsideRule =>
   )
 
 /** A command for a node needs no prefix. */
-export const enter = ({ cli, vmid, problem }: Target): string => {
+export const enter = ({ cli, vmid, problem }: ProblemTarget): string => {
   if (isKeyOf('node', problem.object)) return ''
   return cli === 'pct' ? sh`pct exec ${vmid} --` : sh`qm guest exec ${vmid} --`
 }

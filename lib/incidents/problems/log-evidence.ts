@@ -1,11 +1,11 @@
 /** How a problem shows the reason of a failure. Lines of a log go only into its evidence. */
 
-import type { Reason } from '../../base/failures/reasons.ts'
+import type { FailureReason } from '../../base/failures/reasons.ts'
 import { isLogLine } from '../../base/mask/log-access.ts'
 import type { Evidence } from './types.ts'
 import { pageLine } from './words.ts'
 
-export const logEvidence = (reason: Reason | undefined): Evidence[] =>
+export const logEvidence = (reason: FailureReason | undefined): Evidence[] =>
   [
     { ...pageLine('Log', reason?.line ?? ''), key: 'log' },
     { ...pageLine('Possibly related', reason?.hint ?? ''), key: 'hint' },
@@ -18,5 +18,5 @@ export const withoutLogLines = <T extends { evidence: Evidence[] }>(incident: T)
 })
 
 /** `failed: storage nas is offline`, or only `failed`. */
-export const withReason = (what: string, reason: Reason | undefined): string =>
+export const withReason = (what: string, reason: FailureReason | undefined): string =>
   reason && reason.code !== 'unknown' ? `${what}: ${reason.says}` : what

@@ -38,7 +38,7 @@ export const tabs = {
   'storage/summary': 'Summary',
 } as const
 
-export type Tab = keyof typeof tabs
+export type ProxmoxTab = keyof typeof tabs
 
 export type Manual = {
   /** Why only a person can fix it, as a sentence. Shown when no runbook applies. */
@@ -51,11 +51,11 @@ export type Manual = {
   /** Where they run. Default: the node of the object. */
   on?: string | undefined
   /** Undefined only if the fix is outside Proxmox. */
-  tab: Tab | undefined
+  tab: ProxmoxTab | undefined
 }
 
 /** What a problem is about, in the names of its site. */
-export type Target = {
+export type ProblemTarget = {
   problem: Finding
   snapshot: ClusterSnapshot
   /** The node itself, or that of the guest or storage; otherwise one that is online. */
@@ -67,7 +67,7 @@ export type Target = {
   detail: string
 }
 
-export type ManualFor<Needs = unknown> = (target: Target) => Manual & Needs
+export type ManualFor<Needs = unknown> = (target: ProblemTarget) => Manual & Needs
 /** Of a problem that has no runbook. */
 export type Reasoned = ManualFor<{ why: string }>
 
@@ -81,7 +81,7 @@ export const sh = (parts: TemplateStringsArray, ...values: readonly (string | nu
 export const onlineNode = ({ nodes }: ClusterSnapshot): string =>
   (nodes.find(({ reach }) => reach === 'online') ?? nodes[0])?.name ?? 'a node'
 
-export const targetOf = (problem: Finding, snapshot: ClusterSnapshot): Target => {
+export const targetOf = (problem: Finding, snapshot: ClusterSnapshot): ProblemTarget => {
   const { kind, ref } = parseKey(problem.object)
   const guest = kind === 'guest' ? findGuest(snapshot, Number(ref)) : undefined
   const storage = kind === 'storage' ? snapshot.storages.find(({ id }) => id === ref) : undefined
@@ -108,12 +108,15 @@ const OF_CONTAINERS: Record<string, [id: string, title: string]> = {
 /** The fields of the address after view, object and log tab (pve-manager, www/manager6/StateProvider.js). */
 const FIELDS = ['node', 'storage', 'sdn', 'pool', 'qemu', 'lxc', 'dc']
 
-type Place = Pick<Target, 'node' | 'vmid' | 'cli' | 'storage'> & {
+type ManualTarget = Pick<ProblemTarget, 'node' | 'vmid' | 'cli' | 'storage'> & {
   problem: Pick<Finding, 'object'>
 }
 
 /** The end of an address of the Proxmox interface, `#v1:0:=qemu%2F100:4:::::=backup::`, and its name. */
-export const placeInProxmox = (wanted: Tab, { node, vmid, cli, storage, problem }: Place) => {
+export const placeInProxmox = (
+  wanted: ProxmoxTab,
+  { node, vmid, cli, storage, problem }: ManualTarget,
+) => {
   const isOnNode = wanted === 'guest/console' && isKeyOf('node', problem.object)
   const tab = isOnNode ? 'node/jsconsole' : wanted
   const [part = '', given = ''] = tab.split('/')

@@ -26,7 +26,14 @@ import { withSharedCauses } from './shared-causes.ts'
 import { withShortages } from './shortages.ts'
 import { withOverdueChecks } from './silence-guard.ts'
 import { withSuspects } from './suspects.ts'
-import type { Evidence, Finding, FindingButton, ProblemSeverity, Rule, Scene } from './types.ts'
+import type {
+  Evidence,
+  Finding,
+  FindingButton,
+  ProblemRule,
+  ProblemSeverity,
+  Scene,
+} from './types.ts'
 import { pageLine } from './words.ts'
 
 /** What happens next about a problem, or what a person can do. */
@@ -77,7 +84,7 @@ export type Problem = Finding & {
 
 type Identity = Pick<Problem, 'kind' | 'object' | 'detail'>
 
-export type Look = {
+export type ProblemScan = {
   /** The most urgent first. */
   problems: Problem[]
   /**
@@ -114,10 +121,10 @@ const MERGES = [
 ]
 
 /** Pure: the same scene gives the same problems. */
-export const lookForProblems = (scene: Scene, all = rules): Look => {
+export const lookForProblems = (scene: Scene, all = rules): ProblemScan => {
   const problems: Problem[] = []
-  const broken: Look['broken'] = []
-  const working = new Map<ProblemKind, Rule>()
+  const broken: ProblemScan['broken'] = []
+  const working = new Map<ProblemKind, ProblemRule>()
   for (const rule of all) {
     try {
       for (const finding of rule.find(scene))
@@ -142,7 +149,7 @@ export const lookForProblems = (scene: Scene, all = rules): Look => {
       broken.push({ kind: 'check.down', why: messageOf(error) })
     }
   }
-  const successorOf: Look['successorOf'] = (problem) =>
+  const successorOf: ProblemScan['successorOf'] = (problem) =>
     kindInfo(problem.kind)
       .worsensTo?.map((kind) => idOf(kind, problem))
       .find((id) => found.has(id)) ?? findBootFault(problem, merged, scene)

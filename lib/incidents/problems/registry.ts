@@ -47,7 +47,7 @@ import { taskProblems } from './subjects/tasks.ts'
 import { updateProblems } from './subjects/updates.ts'
 import { vmStateProblems } from './subjects/vm-states.ts'
 import { sharedThresholds, type Threshold } from './thresholds.ts'
-import type { Rule } from './types.ts'
+import type { ProblemRule } from './types.ts'
 
 /** The most important first: problems of one severity are listed in this order. */
 export const subjects = [
@@ -124,7 +124,7 @@ export const thresholds: Readonly<Record<ThresholdName, Threshold>> = Object.ass
   ...subjects.map((one) => one.thresholds),
 )
 
-export const rules: readonly (Rule & { kind: ProblemKind })[] = kinds.map((kind) => ({
+export const rules: readonly (ProblemRule & { kind: ProblemKind })[] = kinds.map((kind) => ({
   kind,
   ...kindInfo(kind).rule,
 }))

@@ -16,7 +16,7 @@ import type {
   Use,
 } from '../../cluster/state/types.ts'
 import { hasLists, seesGuest } from '../diagnosis/scene.ts'
-import type { Assessment, Finding, Rule, Scene } from './types.ts'
+import type { Assessment, Finding, ProblemRule, Scene } from './types.ts'
 
 export const nodeKey = ({ name }: NodeState) => keyOf('node', name)
 export const storageKey = ({ id }: StorageState) => keyOf('storage', id)
@@ -24,7 +24,7 @@ export const storageKey = ({ id }: StorageState) => keyOf('storage', id)
 /** A rule about single guests; `warn` unless it says otherwise. */
 export const guestRule = <Own extends string = never>(
   judge: (guest: GuestState, scene: Scene<Own>) => Assessment | undefined,
-): Rule<Own> => ({
+): ProblemRule<Own> => ({
   reads: 'poll',
   find(scene) {
     const findings: Finding[] = []

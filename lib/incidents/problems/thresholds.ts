@@ -19,4 +19,7 @@ export const sharedThresholds = {
 } satisfies Record<string, Threshold>
 
 /** The values for one object. `Own`: names that the subject of the rule defines. */
-export type Limits<Own extends string = never> = Record<keyof typeof sharedThresholds | Own, number>
+export type ThresholdValues<Own extends string = never> = Record<
+  keyof typeof sharedThresholds | Own,
+  number
+>

@@ -4,7 +4,7 @@
  */
 
 import type { SoughtStorage } from '../../base/failures/journal.ts'
-import type { Reason } from '../../base/failures/reasons.ts'
+import type { FailureReason } from '../../base/failures/reasons.ts'
 import type { Evidence, ProblemWords } from '../../base/sentences/problem.ts'
 import type { SiteId } from '../../base/sites.ts'
 import type { Remade } from '../../cluster/changes/services/surveyor.ts'
@@ -13,7 +13,7 @@ import type { Insides } from '../../cluster/inside/types.ts'
 import type { BackupServerState } from '../../cluster/pbs/types.ts'
 import type { ProxmoxFault } from '../../cluster/probes/checkup/parse.ts'
 import type { OwnProbe } from '../../cluster/probes/command.ts'
-import type { Keeper } from '../../cluster/probes/commands/bare-folders.ts'
+import type { FolderKeeper } from '../../cluster/probes/commands/bare-folders.ts'
 import type { ProbeResults } from '../../cluster/probes/results.ts'
 import type { ClusterFacts, NodeFacts } from '../../cluster/probes/topics.ts'
 import type { GuestRef } from '../../cluster/proxmox/guests.ts'
@@ -21,7 +21,7 @@ import type { Upid, Vmid } from '../../cluster/proxmox/types.ts'
 import type { NodeBoot, RestoreTest, TaskReport } from '../../cluster/state/past.ts'
 import type { Outage } from '../diagnosis/record.ts'
 import type { OutageScene } from '../diagnosis/scene.ts'
-import type { Limits } from './thresholds.ts'
+import type { ThresholdValues } from './thresholds.ts'
 
 /** `info`: worth knowing, nobody is alerted. `crit`: something that should work does not. */
 export type ProblemSeverity = 'info' | 'warn' | 'crit'
@@ -60,7 +60,7 @@ export type Finding = {
   /** Those of them that should run, and cannot start because of it. */
   waitingGuests?: readonly Vmid[] | undefined
   /** These applications of its node see the bare folder of a mount until they are restarted. */
-  keepers?: readonly Keeper[] | undefined
+  keepers?: readonly FolderKeeper[] | undefined
   /** Its node does not answer over SSH either, so no command can reach it. */
   isOutOfReach?: boolean | undefined
   /** False: its runbook runs only when a person starts it. */
@@ -91,7 +91,9 @@ export type Finding = {
    */
   faults?: readonly string[] | undefined
   /** The last start of its guest failed, and its reason still holds. */
-  failedStart?: ({ at: number; isWanted?: boolean } & Pick<Reason, 'code' | 'subject'>) | undefined
+  failedStart?:
+    | ({ at: number; isWanted?: boolean } & Pick<FailureReason, 'code' | 'subject'>)
+    | undefined
   /** This log fills its disk. `item` is the id for `space_free`, and `unit` writes the log. */
   floodingLog?: { item: string; unit: string; file: string } | undefined
   /** Its file system lies on a volume that can be enlarged. */
@@ -155,14 +157,16 @@ export type Scene<Own extends string = never> = OutageScene & {
   /** Slow facts about nodes and cluster. */
   probes: ProbeResults
   /** The thresholds of an object; a person may have changed them. */
-  thresholds(object: string): Limits<Own>
+  thresholds(object: string): ThresholdValues<Own>
   /** How often guests have stopped by themselves within the last hour. */
   crashes: ReadonlyMap<Vmid, number>
   boots?: ReadonlyMap<string, NodeBoot> | undefined
   /** What the log of an ended task says; undefined while it is being read. */
   reportOf?: ((upid: Upid, status?: string) => TaskReport | undefined) | undefined
   /** Why the node cannot use a storage, if its journal has been read and tells. */
-  storageReasonOf?: ((node: string, storage: SoughtStorage) => Reason | undefined) | undefined
+  storageReasonOf?:
+    | ((node: string, storage: SoughtStorage) => FailureReason | undefined)
+    | undefined
   /** Tells what takes most of a full disk, once that has been counted. */
   consumerOf?: ((query: ConsumerQuery) => Consumer | 'counting' | undefined) | undefined
   /** Of the open incident of the problem with this id. */
@@ -239,7 +243,7 @@ export type SnapshotPart =
  * Finds one kind of problem. Pure: no clock, no reads. A rule that throws is skipped until the next
  * poll, and its problems stay as they were.
  */
-export type Rule<Own extends string = never> = {
+export type ProblemRule<Own extends string = never> = {
   /** Where its reading comes from. A probe of the subject runs because a rule names it here. */
   reads: NodeTopic | keyof ClusterFacts | SnapshotPart | 'checks' | 'backupServers'
   find: (scene: Scene<Own>) => Finding[]

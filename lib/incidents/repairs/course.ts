@@ -9,24 +9,24 @@ import { isUnasked } from './decide.ts'
 import type { FileToEdit } from './faulty-file.ts'
 import type { DecidedPlan } from './plan.ts'
 import {
-  type Attempt,
   doesNotLast,
   inputOf,
   isAttemptOf,
   isRefusedAnnouncement,
   isRequested,
+  type RepairAttempt,
   wasInVain,
 } from './plan.ts'
 
 /** All that the course depends on. Times in ms. */
-export type Situation = {
+export type RepairSituation = {
   now: number
   /** When the problem last came. */
   since: number
   /** The plans that fit the evidence, the mildest first. */
   plans: readonly DecidedPlan[]
   /** The newest first. */
-  attempts: readonly Attempt[]
+  attempts: readonly RepairAttempt[]
   fileToEdit?: FileToEdit | undefined
   /** The approval that a running job waits for. */
   approvalOf(job: Job): number | undefined
@@ -77,7 +77,7 @@ export type Course = {
   relapsed: DecidedPlan | undefined
   plans: readonly DecidedPlan[]
   /** The attempts since the problem last came, the newest first. */
-  attempts: readonly Attempt[]
+  attempts: readonly RepairAttempt[]
 }
 
 /** The pauses between the tries of a step that loses nothing. They add up to an hour. */
@@ -91,14 +91,14 @@ const MEMORY_MS = hours(1)
 const REFUSED_MS = minutes(10)
 
 /** An attempt lies in the future after the clock was set back, and must not keep the next one waiting. */
-const selectAttempts = (plan: DecidedPlan, { attempts, now }: Situation): Attempt[] =>
+const selectAttempts = (plan: DecidedPlan, { attempts, now }: RepairSituation): RepairAttempt[] =>
   attempts
     .filter((one) => isAttemptOf(one, plan))
     .filter(({ job }) => job.startedAt >= (plan.countsFrom ?? 0) && job.startedAt <= now)
 
 /** A step that STOP has ended has met no obstacle. A lack of room would stand in the way of an older backup too. */
 export const isFreshRefusal = (
-  { result, job, isOfThisOutage, noRoom }: Attempt,
+  { result, job, isOfThisOutage, noRoom }: RepairAttempt,
   now: number,
 ): boolean =>
   result === 'refused' &&
@@ -108,29 +108,29 @@ export const isFreshRefusal = (
   isOfThisOutage &&
   now - (job.endedAt ?? 0) < REFUSED_MS
 
-const wasJustRefused = (plan: DecidedPlan, situation: Situation): boolean =>
+const wasJustRefused = (plan: DecidedPlan, situation: RepairSituation): boolean =>
   selectAttempts(plan, situation)
     .slice(0, 1)
     .some((one) => isFreshRefusal(one, situation.now))
 
-const hasGivenWay = (plan: DecidedPlan, situation: Situation): boolean =>
+const hasGivenWay = (plan: DecidedPlan, situation: RepairSituation): boolean =>
   plan.runbook.isTriedOnce === true &&
   !plan.staysNext &&
   (wasJustRefused(plan, situation) ||
     selectAttempts(plan, situation).some((one) => one.isOfThisOutage && wasInVain(one)))
 
-const selectFailures = (plan: DecidedPlan, situation: Situation): Job[] =>
+const selectFailures = (plan: DecidedPlan, situation: RepairSituation): Job[] =>
   selectAttempts(plan, situation)
     .filter((one) => one.isOfThisOutage && wasInVain(one))
     .map(({ job }) => job)
 
-const hasFailedWithFile = (plan: DecidedPlan, situation: Situation): boolean => {
+const hasFailedWithFile = (plan: DecidedPlan, situation: RepairSituation): boolean => {
   const [last] = selectFailures(plan, situation)
   return Boolean(last && plan.faultyVersion && inputOf(last).faultyVersion === plan.faultyVersion)
 }
 
 /** A job stores the flaw that it has found, which is what the try before it has left. */
-const isFutile = (plan: DecidedPlan, situation: Situation): boolean => {
+const isFutile = (plan: DecidedPlan, situation: RepairSituation): boolean => {
   if (hasFailedWithFile(plan, situation)) return true
   const [last, former] = selectFailures(plan, situation)
   if (!last || !former) return false
@@ -141,7 +141,7 @@ const isFutile = (plan: DecidedPlan, situation: Situation): boolean => {
 }
 
 /** A service that comes back by itself now and then would otherwise be interrupted each time. */
-const recallFailure = (plan: DecidedPlan, situation: Situation): DecidedPlan => {
+const recallFailure = (plan: DecidedPlan, situation: RepairSituation): DecidedPlan => {
   const hasMissedTurn = selectAttempts(plan, situation).some(
     (one) => one.isOfThisOutage && isRefusedAnnouncement(one),
   )
@@ -161,7 +161,7 @@ const recallFailure = (plan: DecidedPlan, situation: Situation): DecidedPlan => 
 }
 
 /** The clicks of a person and the requests of a script use up no tries. */
-const selectTries = (plan: DecidedPlan, situation: Situation): Attempt[] =>
+const selectTries = (plan: DecidedPlan, situation: RepairSituation): RepairAttempt[] =>
   selectAttempts(plan, situation).filter(
     ({ job }) =>
       job.by.kind === 'machine' &&
@@ -169,7 +169,7 @@ const selectTries = (plan: DecidedPlan, situation: Situation): Attempt[] =>
       job.startedAt >= situation.since - MEMORY_MS,
   )
 
-const isSpent = (plan: DecidedPlan, situation: Situation): boolean => {
+const isSpent = (plan: DecidedPlan, situation: RepairSituation): boolean => {
   const tries = selectTries(plan, situation)
   if (plan.mostTries !== undefined) return tries.length >= plan.mostTries
   if (plan.losesNothing) return tries.length > PAUSES_MS.length
@@ -177,7 +177,7 @@ const isSpent = (plan: DecidedPlan, situation: Situation): boolean => {
   return tries.length >= MOST_TRIES || failures.length >= MOST_FAILURES
 }
 
-const mayRunUnasked = (plan: DecidedPlan, situation: Situation): boolean => {
+const mayRunUnasked = (plan: DecidedPlan, situation: RepairSituation): boolean => {
   if (!isUnasked(plan.decision) || !situation.isAllowed(plan)) return false
   return !situation.attempts.some((attempt) => {
     if (!attempt.isOfThisOutage) return false
@@ -189,7 +189,7 @@ const mayRunUnasked = (plan: DecidedPlan, situation: Situation): boolean => {
   })
 }
 
-const findStartTime = (plan: DecidedPlan, situation: Situation): number => {
+const findStartTime = (plan: DecidedPlan, situation: RepairSituation): number => {
   const tries = plan.losesNothing ? selectTries(plan, situation) : []
   const afterPause = (tries[0]?.job.endedAt ?? 0) + (PAUSES_MS[tries.length - 1] ?? 0)
   const decidedAt = plan.decision.when === 'at' ? plan.decision.at : 0
@@ -210,7 +210,7 @@ const chooseMain = (
   return file && !step ? { edit: file } : { next: step }
 }
 
-const chooseSteps = (plans: readonly DecidedPlan[], situation: Situation) => {
+const chooseSteps = (plans: readonly DecidedPlan[], situation: RepairSituation) => {
   const left = plans.filter((plan) => !hasGivenWay(plan, situation))
   const relapsed = left.find(
     ({ runbook, losesNothing }) =>
@@ -249,7 +249,7 @@ const chooseSteps = (plans: readonly DecidedPlan[], situation: Situation) => {
   return { next, other, edit, futile, relapsed, candidates }
 }
 
-export const deriveCourse = (situation: Situation): Course => {
+export const deriveCourse = (situation: RepairSituation): Course => {
   const plans = situation.plans.map((plan) => recallFailure(plan, situation))
   const attempts = situation.attempts.filter(({ isOfThisOutage }) => isOfThisOutage)
   const { next, other, edit, futile, relapsed, candidates } = chooseSteps(plans, situation)

@@ -6,7 +6,7 @@ import { findGuestByKey } from '../../cluster/state/find-guest.ts'
 import { isMachineKey } from '../../cluster/state/machines.ts'
 import { listSuspects } from '../diagnosis/record.ts'
 import type { Finding } from '../problems/types.ts'
-import { decideStep, type Facts, isUnasked, type StepKind } from './decide.ts'
+import { type DecisionFacts, decideStep, isUnasked, type StepKind } from './decide.ts'
 import type { DecidedPlan, RunbookPlan } from './plan.ts'
 import type { RepairScene, Tries } from './repair.ts'
 
@@ -22,7 +22,7 @@ export const decideSteps = <Problem extends Finding & { kind: string }>(
   given: RepairScene<Problem>,
 ): DecidedPlan[] => {
   const { tried = [], spentSteps = [] } = given
-  const facts: Facts = {
+  const facts: DecisionFacts = {
     now: given.now ?? given.snapshot.now,
     outage: isServiceOutage(problem) ? problem.outage : undefined,
     isLeftByRule: problem.mayRepair === false,
@@ -51,7 +51,7 @@ export const decideSteps = <Problem extends Finding & { kind: string }>(
     if (runbook.needsGuest && !canUseProxmox) return []
     const tries: Tries = runbook.tries?.(problem, scene) ?? { losesNothing: runbook.losesNothing }
     if (mayBeOff && (runbook.needsGuest || tries.losesSince !== undefined)) return []
-    const own: Facts = {
+    const own: DecisionFacts = {
       ...facts,
       isProtected:
         (kind === 'reboot' || kind === 'force-stop') && scene.guest?.whyProtected() !== undefined,
@@ -78,7 +78,11 @@ const wouldFailAgain = ({
   failedStart?.isWanted === true ||
   (outage?.diagnoses[0]?.reason === 'crash-loop' && !partOf && !isLeftToCheck)
 
-const awaitAnswer = (plan: DecidedPlan, facts: Facts, dueAt: number | undefined): DecidedPlan => {
+const awaitAnswer = (
+  plan: DecidedPlan,
+  facts: DecisionFacts,
+  dueAt: number | undefined,
+): DecidedPlan => {
   const decision = decideStep('choice', { ...facts, answerDueAt: dueAt ?? facts.now })
   if (!isUnasked(decision)) return plan
   return dueAt === undefined

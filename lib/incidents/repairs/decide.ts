@@ -9,7 +9,7 @@ import { isKeyOf } from '../../base/keys.ts'
 import { mayEndWithBoot, meaningOfFlaw } from '../diagnosis/errors/flaws.ts'
 import type { AtWork, WorkSign } from '../diagnosis/presence/signs.ts'
 import { meaningOf, rankReason } from '../diagnosis/reasons.ts'
-import type { Diagnosis, Outage, Restraint, Signs } from '../diagnosis/record.ts'
+import type { Diagnosis, FailureSigns, Outage, Restraint } from '../diagnosis/record.ts'
 import {
   findQuestioned,
   hasCauseInside,
@@ -85,7 +85,7 @@ type WhyNever =
   | 'other-cause' // The log or a change explains the failure better.
 
 /** `isDiscouraged`: the step would probably do harm now, so it is no next step. A person can still choose it. */
-export type Decision = { isDiscouraged?: boolean | undefined } & (
+export type OutageDecision = { isDiscouraged?: boolean | undefined } & (
   | { when: 'now'; code: WhyUnasked }
   | { when: 'at'; code: WhyUnasked; at: number }
   | { when: 'at'; code: 'somebody-at-work'; at: number; sign: WorkSign }
@@ -94,7 +94,7 @@ export type Decision = { isDiscouraged?: boolean | undefined } & (
 )
 
 /** Times in ms. */
-export type Facts = {
+export type DecisionFacts = {
   now: number
   /** Undefined for a problem that is not that of a service. */
   outage: Outage | undefined
@@ -139,16 +139,16 @@ const PERSON_MS = minutes(5)
 
 const ADD_LOAD: readonly StepKind[] = ['reboot', 'force-stop', 'search', 'restore']
 
-const NEVER: Decision = { when: 'never', code: 'cannot-help' }
-const RESTART_FIRST: Decision = { when: 'never', code: 'restart-first' }
-const OTHER_CAUSE: Decision = { when: 'never', code: 'other-cause' }
-const click = (code: WhyClick): Decision => ({ when: 'click', code })
-const atOnce = (code: WhyUnasked): Decision => ({ when: 'now', code })
+const NEVER: OutageDecision = { when: 'never', code: 'cannot-help' }
+const RESTART_FIRST: OutageDecision = { when: 'never', code: 'restart-first' }
+const OTHER_CAUSE: OutageDecision = { when: 'never', code: 'other-cause' }
+const click = (code: WhyClick): OutageDecision => ({ when: 'click', code })
+const atOnce = (code: WhyUnasked): OutageDecision => ({ when: 'now', code })
 
 /** Whether Jarvis takes the step by itself, now or later. */
-export const isUnasked = ({ when }: Decision): boolean => when === 'now' || when === 'at'
+export const isUnasked = ({ when }: OutageDecision): boolean => when === 'now' || when === 'at'
 
-export const decideStep = (step: StepKind, facts: Facts): Decision => {
+export const decideStep = (step: StepKind, facts: DecisionFacts): OutageDecision => {
   const { now, outage, isLeftByRule, personActedAt, atWork, isInstalling } = facts
   // What its owner may have meant calls for no reboot and no restore, until the mild step has not helped.
   const mayBeMeant = outage?.restraint === 'may-be-meant' || outage?.restraint === 'disabled'
@@ -180,7 +180,7 @@ export const decideStep = (step: StepKind, facts: Facts): Decision => {
   return at > dueAt ? { when: 'at', code: 'persons-turn', at, isDiscouraged } : decision
 }
 
-const decideByEvidence = (step: StepKind, facts: Facts): Decision => {
+const decideByEvidence = (step: StepKind, facts: DecisionFacts): OutageDecision => {
   const { outage } = facts
   // While a restart waits for what the service needs, a harsher step would help even less.
   if (outage && (step === 'reboot' || step === 'search')) {
@@ -233,10 +233,10 @@ const decideByEvidence = (step: StepKind, facts: Facts): Decision => {
 }
 
 /** In a loop, systemd, Docker or Jarvis has started the service again several times. */
-const hasRestartFailed = ({ hasRepairFailed, isGuestLooping, outage }: Facts): boolean =>
+const hasRestartFailed = ({ hasRepairFailed, isGuestLooping, outage }: DecisionFacts): boolean =>
   hasRepairFailed || isGuestLooping || outage?.diagnoses[0]?.reason === 'crash-loop'
 
-const decideRevert = (suspect: Suspect, facts: Facts): Decision => {
+const decideRevert = (suspect: Suspect, facts: DecisionFacts): OutageDecision => {
   const { outage, wasRepairRefused } = facts
   const { flaw, cause, reason } = outage?.diagnoses[0] ?? {}
   const offer = click('owners-choice')
@@ -254,7 +254,7 @@ const decideRevert = (suspect: Suspect, facts: Facts): Decision => {
   return cause === 'crashed' || cause === 'stopped' || hasWorkedWithIt ? RESTART_FIRST : offer
 }
 
-const decideNeed = (facts: Facts): Decision => {
+const decideNeed = (facts: DecisionFacts): OutageDecision => {
   const { doubtfulNeed, cause, flaw } = facts.outage?.diagnoses[0] ?? {}
   if (!doubtfulNeed) return NEVER
   if (flaw || (cause !== 'dependency' && hasCauseInside(facts))) return OTHER_CAUSE
@@ -273,7 +273,7 @@ export const selectToRepair = (diagnoses: readonly Diagnosis[]): Diagnosis[] => 
 }
 
 /** Of several services, the one that must wait longest decides. */
-const decideService = (outage: Outage, { now, keepsRelapsing }: Facts): Decision => {
+const decideService = (outage: Outage, { now, keepsRelapsing }: DecisionFacts): OutageDecision => {
   const all = selectToRepair(outage.diagnoses)
   if (all.length === 0) return NEVER
   const restarts = all.filter(({ reason }) => meaningOf(reason).step?.does === 'restart')
@@ -300,7 +300,7 @@ const decideService = (outage: Outage, { now, keepsRelapsing }: Facts): Decision
   return { when: 'at', code, at, isDiscouraged: isDiscouraged || code === 'need-is-down' }
 }
 
-const decideStart = ({ reason, cause }: Diagnosis, outage: Outage, now: number): Decision => {
+const decideStart = ({ reason, cause }: Diagnosis, outage: Outage, now: number): OutageDecision => {
   const { step, isBroken } = meaningOf(reason)
   if (step?.runs === 'at-once') return atOnce('is-down')
   if (isBroken && isRebootAllowed(outage, now)) return atOnce('reboot-allowed')
@@ -353,7 +353,7 @@ const timeReconnect = ({ needBackAt }: Diagnosis): Time => ({
   code: 'need-is-back',
 })
 
-const putOffForNeeds = (own: Time, diagnosis: Diagnosis, signs: Signs): Time => {
+const putOffForNeeds = (own: Time, diagnosis: Diagnosis, signs: FailureSigns): Time => {
   const lastGuess = signs.since + GUESS_MS
   // An application is idle while its database runs a migration for it.
   const neighbourAt = Math.min(signs.neighbourProgressAt + RESTART_AFTER_MS, lastGuess)
@@ -365,7 +365,7 @@ const putOffForNeeds = (own: Time, diagnosis: Diagnosis, signs: Signs): Time => 
   ])
 }
 
-const decideReboot = (facts: Facts): Decision => {
+const decideReboot = (facts: DecisionFacts): OutageDecision => {
   const { outage, now } = facts
   if (!outage) return click('reboot-not-allowed')
   const isAllowed = isRebootAllowed(outage, now)
@@ -394,7 +394,7 @@ const awaitsSlowLook = (outage: Outage, now: number): boolean => {
 const isContainerLoop = ({ diagnoses: [first] }: Outage): boolean =>
   first?.reason === 'crash-loop' && first.service?.kind === 'container' && !first.flaw
 
-const decideForceStop = (facts: Facts): Decision => {
+const decideForceStop = (facts: DecisionFacts): OutageDecision => {
   const { outage, now, hasRebootFailed } = facts
   const isFrozen = !outage || callsFor('force-stop', outage)
   if (!isFrozen && !(hasRebootFailed && mayNeedWayBack(facts))) return NEVER
@@ -406,7 +406,7 @@ const decideForceStop = (facts: Facts): Decision => {
 }
 
 /** Says why a guest must not go down unasked, even if its checks allow that. */
-const findObjection = ({ isProtected, outage }: Facts): WhyClick | undefined => {
+const findObjection = ({ isProtected, outage }: DecisionFacts): WhyClick | undefined => {
   if (outage?.stillWorking?.length) return 'others-work'
   const [{ reason, signs } = {}] = outage?.diagnoses ?? []
   if (reason === 'error-persists' && signs?.isMakingProgress) return 'moves-data'
@@ -442,7 +442,7 @@ const isUnseen = ({ diagnoses }: Outage): boolean =>
   diagnoses.length > 0 && diagnoses.every(({ reason }) => meaningOf(reason).isUnseen)
 
 /** True if the data of the guest may be at fault. A guest that Jarvis cannot enter may no longer boot. */
-const mayNeedWayBack = ({ outage, takesCheckDown, now }: Facts): boolean => {
+const mayNeedWayBack = ({ outage, takesCheckDown, now }: DecisionFacts): boolean => {
   // Only a check can tell whether a backup works.
   if (!outage || (outage.checks.length === 0 && !takesCheckDown)) return false
   if (awaitsSlowLook(outage, now)) return false

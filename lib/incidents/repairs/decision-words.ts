@@ -3,9 +3,13 @@
 import { list, timeOfDay } from '../../base/format.ts'
 import { explainWork } from '../diagnosis/presence/words.ts'
 import { listDiagnoses, type Restraint, type WithOutage } from '../diagnosis/record.ts'
-import type { Decision, WhyClick } from './decide.ts'
+import type { OutageDecision, WhyClick } from './decide.ts'
 
-export type Setting = { problem: WithOutage; timeZone: string; whyProtected(): string | undefined }
+export type DecisionContext = {
+  problem: WithOutage
+  timeZone: string
+  whyProtected(): string | undefined
+}
 
 const NO_RESTART = 'Jarvis does not restart it by itself.'
 
@@ -48,7 +52,7 @@ const WHY_CLICK: Partial<Record<WhyClick, string>> = {
 }
 
 /** An alert says itself that Jarvis waits, and these codes tell no more than that. */
-const ONLY_ON_PAGE: readonly Decision['code'][] = [
+const ONLY_ON_PAGE: readonly OutageDecision['code'][] = [
   'stopped',
   'may-be-stopped',
   'restart-off',
@@ -59,10 +63,10 @@ const ONLY_ON_PAGE: readonly Decision['code'][] = [
   'may-leak',
 ]
 
-export const isWorthAnAlert = ({ code }: Decision): boolean => !ONLY_ON_PAGE.includes(code)
+export const isWorthAnAlert = ({ code }: OutageDecision): boolean => !ONLY_ON_PAGE.includes(code)
 
 /** With these codes, more evidence or time may still let Jarvis act by itself. */
-const PASSING: readonly Decision['code'][] = [
+const PASSING: readonly OutageDecision['code'][] = [
   'guest-busy',
   'installing',
   'flapping',
@@ -76,11 +80,11 @@ const PASSING: readonly Decision['code'][] = [
   'moves-data',
 ]
 
-export const mayPass = ({ code }: Decision): boolean => PASSING.includes(code)
+export const mayPass = ({ code }: OutageDecision): boolean => PASSING.includes(code)
 
 export const explainClick = (
-  decision: Decision,
-  { problem, whyProtected }: Setting,
+  decision: OutageDecision,
+  { problem, whyProtected }: DecisionContext,
 ): string | undefined => {
   if (decision.when !== 'click') return undefined
   if (decision.code === 'protected') return `The guest is protected: ${whyProtected()}.`
@@ -91,8 +95,8 @@ export const explainClick = (
 
 /** The sentence takes the place of the usual one, which only names the time. */
 export const explainWait = (
-  decision: Decision,
-  { problem, timeZone }: Setting,
+  decision: OutageDecision,
+  { problem, timeZone }: DecisionContext,
 ): string | undefined => {
   if (decision.when !== 'at') return undefined
   if (decision.code === 'somebody-at-work')

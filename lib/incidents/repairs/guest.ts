@@ -11,7 +11,7 @@ import { meaningOf } from '../diagnosis/reasons.ts'
 import { listDiagnoses, listUpdates, type Suspect } from '../diagnosis/record.ts'
 import type { Finding } from '../problems/types.ts'
 import { chooseBackup, chooseSnapshot, followsChange, updateToUndo } from './least-loss.ts'
-import { type Repair, type RepairScene, type Step, vmidOf } from './repair.ts'
+import { type Repair, type RepairScene, type RepairStep, vmidOf } from './repair.ts'
 import { outcomeOf } from './service.ts'
 
 const findSetting = ({ toRevert }: RepairScene): Suspect | undefined =>
@@ -250,12 +250,12 @@ export const rollbackOf = ({
   vmid,
   snapshot,
   backup,
-}: Pick<RecentUpdate, 'vmid' | 'snapshot' | 'backup'>): Step =>
+}: Pick<RecentUpdate, 'vmid' | 'snapshot' | 'backup'>): RepairStep =>
   snapshot
     ? { tool: 'guest_rollback', args: { vmid, snapshot, backUp: true } }
     : { tool: 'guest_restore_over', args: { vmid, backup } }
 
-export const revertOf = ({ vmid, job }: RecentUpdate): Step => ({
+export const revertOf = ({ vmid, job }: RecentUpdate): RepairStep => ({
   tool: 'guest_update_revert',
   args: { vmid, job },
 })

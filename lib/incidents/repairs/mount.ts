@@ -3,15 +3,15 @@
 import { conjugate, type Phrase } from '../../base/action-names.ts'
 import { capitalised, list } from '../../base/format.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
-import type { Keeper } from '../../cluster/probes/commands/bare-folders.ts'
+import type { FolderKeeper } from '../../cluster/probes/commands/bare-folders.ts'
 import type { Vmid } from '../../cluster/proxmox/types.ts'
 import { guestName } from '../../cluster/state/find-guest.ts'
 import { type ManualFor, sh } from '../problems/manual.ts'
 import type { Finding } from '../problems/types.ts'
 import { revertNodeChange } from './node.ts'
-import { nodeOf, type Repair, type Step } from './repair.ts'
+import { nodeOf, type Repair, type RepairStep } from './repair.ts'
 
-export const nameKeeper = ({ name }: Keeper): string => nameOf(name)
+export const nameKeeper = ({ name }: FolderKeeper): string => nameOf(name)
 
 const listRunning = ({
   guests = [],
@@ -19,10 +19,10 @@ const listRunning = ({
 }: Pick<Finding, 'guests' | 'waitingGuests'>): Vmid[] =>
   guests.filter((vmid) => !waitingGuests.includes(vmid))
 
-const listRestarted = ({ keepers = [] }: Pick<Finding, 'keepers'>): Keeper[] =>
+const listRestarted = ({ keepers = [] }: Pick<Finding, 'keepers'>): FolderKeeper[] =>
   keepers.filter(({ kind }) => kind === 'container' || kind === 'unit')
 
-const planRestart = ({ kind, name }: Keeper, node: string | undefined): Step =>
+const planRestart = ({ kind, name }: FolderKeeper, node: string | undefined): RepairStep =>
   kind === 'unit'
     ? { tool: 'guest_unit_restart', args: { node, unit: name } }
     : { tool: 'guest_docker_restart', args: { node, container: name } }
@@ -46,9 +46,9 @@ export const mountAgain: Repair = {
     const node = nodeOf(problem)
     const after = [
       ...(problem.waitingGuests ?? []).map(
-        (vmid): Step => ({ tool: 'guest_start', args: { vmid } }),
+        (vmid): RepairStep => ({ tool: 'guest_start', args: { vmid } }),
       ),
-      ...listRunning(problem).map((vmid): Step => ({ tool: 'guest_reboot', args: { vmid } })),
+      ...listRunning(problem).map((vmid): RepairStep => ({ tool: 'guest_reboot', args: { vmid } })),
       ...listRestarted(problem).map((keeper) => planRestart(keeper, node)),
     ]
     if (problem.cause === 'bare') return after.length > 0 ? after : undefined

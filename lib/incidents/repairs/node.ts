@@ -11,7 +11,7 @@ import { API_URLS } from '../../cluster/probes/checkup/script.ts'
 import { isInside, isStrong, listSuspects, type Suspect } from '../diagnosis/record.ts'
 import { describePastCause, nameWayBack } from '../diagnosis/suspects/words.ts'
 import type { Finding } from '../problems/types.ts'
-import { nodeOf, type Repair, type RepairScene, type Step, vmidOf } from './repair.ts'
+import { nodeOf, type Repair, type RepairScene, type RepairStep, vmidOf } from './repair.ts'
 
 const findFormerKernel = (scene: RepairScene): { node: string; kernel: string } | undefined => {
   const boot = scene.toRevert?.find(
@@ -99,7 +99,7 @@ export const revertNodeChange: Repair = {
   steps(problem, scene) {
     const suspect = findNodeChange(problem, scene)
     if (!suspect) return undefined
-    const steps: Step[] = [{ tool: 'change_revert', args: suspect.onNode! }]
+    const steps: RepairStep[] = [{ tool: 'change_revert', args: suspect.onNode! }]
     const power = choosePower(problem, suspect)
     if (power) steps.push({ tool: `guest_${power}`, args: { vmid: vmidOf(problem) } })
     return steps

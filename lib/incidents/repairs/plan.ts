@@ -3,8 +3,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Phrase } from '../../base/action-names.ts'
 import type { Job } from '../../base/job.ts'
-import type { Fault } from '../diagnosis/same-fault.ts'
-import type { Decision } from './decide.ts'
+import type { OutageFault } from '../diagnosis/same-fault.ts'
+import type { OutageDecision } from './decide.ts'
 import type { Repair, RepairWords, Tries } from './repair.ts'
 
 export type ToolStep = { tool: string; args: Record<string, unknown>; isDetached?: boolean }
@@ -14,13 +14,13 @@ export type RunbookPlan = Tries & {
   steps: ToolStep[]
   words?: RepairWords | undefined
   /** A plan that a person has put together has none. */
-  decision?: Decision
+  decision?: OutageDecision
   /** Nothing but the lack of an answer keeps it from running. */
   mayBeAnnounced?: boolean | undefined
   isAnnounced?: boolean | undefined
 }
 
-export type DecidedPlan = RunbookPlan & { decision: Decision }
+export type DecidedPlan = RunbookPlan & { decision: OutageDecision }
 
 /** What the job of a runbook stores. */
 export type RunbookInput = Pick<Tries, 'flaw' | 'faultyVersion'> & {
@@ -31,7 +31,7 @@ export type RunbookInput = Pick<Tries, 'flaw' | 'faultyVersion'> & {
   /** What it does, for sentences. Earlier releases did not store it. */
   phrase?: Phrase | undefined
   /** The fault that it sets out to end, and the same as a clause for the recovery. */
-  fault?: Fault | undefined
+  fault?: OutageFault | undefined
   past?: string | undefined
   incident: number
   /** How often the incident had come when the job started. */
@@ -48,7 +48,7 @@ export type RunbookInput = Pick<Tries, 'flaw' | 'faultyVersion'> & {
   isPreparation?: boolean | undefined
   startsJob?: boolean | undefined
   /** Why it was due, or why it had waited for a click. */
-  decided?: Decision['code'] | undefined
+  decided?: OutageDecision['code'] | undefined
   /** Jarvis had said that it would take this step unless somebody answered. */
   isAnnounced?: boolean | undefined
   /** It had the main button when it started. */
@@ -79,7 +79,7 @@ export type AttemptResult =
   | 'declined'
 
 /** `isOfThisOutage`: it was made since the problem last came. `hasRelapsed`: it had ended the problem, and the same incident has returned. */
-export type Attempt = {
+export type RepairAttempt = {
   job: Job
   result: AttemptResult
   isOfThisOutage: boolean
@@ -93,15 +93,15 @@ export type NoRoom = { node: string; storage: string; text: string }
 const MOST_RELAPSES = 2
 
 /** True if this repair has ended the problem of an incident twice, and the problem is back again. */
-export const doesNotLast = (runbook: string, attempts: readonly Attempt[]): boolean =>
+export const doesNotLast = (runbook: string, attempts: readonly RepairAttempt[]): boolean =>
   attempts.filter(({ job, hasRelapsed }) => hasRelapsed && inputOf(job).runbook === runbook)
     .length >= MOST_RELAPSES
 
-export const wasInVain = ({ result }: Attempt): boolean =>
+export const wasInVain = ({ result }: RepairAttempt): boolean =>
   result === 'persists' || result === 'unsure' || result === 'failed'
 
 /** An announced step has had its turn, also through "Do it now", and could not run. STOP only cancels such a step. */
-export const isRefusedAnnouncement = ({ result, job }: Attempt): boolean =>
+export const isRefusedAnnouncement = ({ result, job }: RepairAttempt): boolean =>
   result === 'refused' && job.state === 'failed' && inputOf(job).isAnnounced === true
 
 /** Whether a script or a model has asked for it. */
@@ -113,6 +113,6 @@ export const identifyStep = ({ tool, args }: ToolStep): [string, ToolStep['args'
   return [tool, tool === 'change_revert' && !args.recreate ? others : args]
 }
 
-export const isAttemptOf = ({ job }: Attempt, { runbook, steps }: RunbookPlan): boolean =>
+export const isAttemptOf = ({ job }: RepairAttempt, { runbook, steps }: RunbookPlan): boolean =>
   inputOf(job).runbook === runbook.name &&
   isDeepStrictEqual(inputOf(job).steps.map(identifyStep), steps.map(identifyStep))

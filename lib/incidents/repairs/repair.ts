@@ -12,11 +12,11 @@ import type { Flaw } from '../diagnosis/errors/flaws.ts'
 import type { AtWork } from '../diagnosis/presence/signs.ts'
 import type { Suspect } from '../diagnosis/record.ts'
 import type { Finding, FindingButton } from '../problems/types.ts'
-import type { Decision, StepKind } from './decide.ts'
+import type { OutageDecision, StepKind } from './decide.ts'
 
 type Found = Finding & { kind: string }
 export type AnyStep = { tool: string; args: Record<string, unknown> }
-export type Step = {
+export type RepairStep = {
   tool: ToolName
   args: Record<string, unknown>
   /** The next step does not wait for it. Needs `overWithinMs`, because only the end of the problem proves it. */
@@ -99,7 +99,7 @@ export type Tries = {
  * After the steps, while the problem lasts. `starting`: it is worth waiting for. `other-cause`: the steps
  * have done their part.
  */
-export type Outcome = 'starting' | 'other-cause' | undefined
+export type RepairOutcome = 'starting' | 'other-cause' | undefined
 
 export type Repair = {
   /** `start-guest` */
@@ -116,14 +116,14 @@ export type Repair = {
    * The steps for this problem. Undefined: it is not for it, or a person should look first. Pure, and
    * only from what Proxmox, the kernel or systemd report themselves.
    */
-  steps(problem: Found, scene: RepairScene): Step[] | undefined
+  steps(problem: Found, scene: RepairScene): RepairStep[] | undefined
   /**
    * How long the problem may last after the last step (ms). Unset: the check of the last tool is the
    * proof, because the reading behind the problem is only repeated much later.
    */
   overWithinMs?: number | undefined
   /** `action` names its result, on its button; `why` is a sentence. Without them, the rule advises. */
-  words?(problem: Found, scene: RepairScene, decision?: Decision): RepairWords | undefined
+  words?(problem: Found, scene: RepairScene, decision?: OutageDecision): RepairWords | undefined
   /** Its steps always have this tier, although its tools allow a lower one. */
   tier?: 'RED'
   /** It acts on the whole guest of its problem, so an application on a node does without it. */
@@ -144,7 +144,7 @@ export type Repair = {
   precedesReboot?(problem: Finding): boolean
   /** It takes the place of `losesNothing`. */
   tries?(problem: Found, scene: RepairScene): Tries
-  outcome?(problem: Finding, steps: readonly AnyStep[]): Outcome
+  outcome?(problem: Finding, steps: readonly AnyStep[]): RepairOutcome
   /** Once it has run in vain, the next repair takes its place. */
   isTriedOnce?: boolean | undefined
   /** It leaves its object alone, and finds what the next repair needs. */
@@ -171,7 +171,7 @@ export const nodeOf = ({ object }: Finding): string | undefined => {
 /** One step on the node of the problem; `more` takes its detail, such as a unit or a card. */
 export const onNode =
   (tool: ToolName, more: (detail: string) => Record<string, unknown> = () => ({})) =>
-  (problem: Finding): Step[] | undefined => {
+  (problem: Finding): RepairStep[] | undefined => {
     const node = nodeOf(problem)
     return node === undefined
       ? undefined

@@ -4,7 +4,7 @@ import { minutes, seconds } from '../../base/clock.ts'
 import { list } from '../../base/format.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { isServiceOutage } from '../../base/sentences/problem.ts'
-import type { Owner } from '../../cluster/inside/types.ts'
+import type { ServiceOwner } from '../../cluster/inside/types.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
 import { mayEndWithBoot, meaningOfFlaw } from '../diagnosis/errors/flaws.ts'
 import { liesElsewhere, meaningOf } from '../diagnosis/reasons.ts'
@@ -16,33 +16,33 @@ import { findFaultyVersion } from './faulty-file.ts'
 import { canRollBackCause } from './least-loss.ts'
 import {
   type AnyStep,
-  type Outcome,
   onNode,
   type Repair,
+  type RepairOutcome,
   type RepairScene,
-  type Step,
+  type RepairStep,
   toMachineArgs,
   vmidOf,
 } from './repair.ts'
 
 const isStart = ({ reason }: Diagnosis): boolean => meaningOf(reason).step?.does === 'start'
 
-const planRestart = ({ kind, name }: Owner, machine: string): Step =>
+const planRestart = ({ kind, name }: ServiceOwner, machine: string): RepairStep =>
   kind === 'container'
     ? { tool: 'guest_docker_restart', args: { ...toMachineArgs(machine), container: name } }
     : { tool: 'guest_unit_restart', args: { ...toMachineArgs(machine), unit: name } }
 
 /** A start is refused if somebody has started the service meanwhile. */
-const planStart = ({ kind, name }: Owner, machine: string): Step =>
+const planStart = ({ kind, name }: ServiceOwner, machine: string): RepairStep =>
   kind === 'container'
     ? { tool: 'guest_docker_start', args: { ...toMachineArgs(machine), container: name } }
     : { tool: 'guest_unit_restart', args: { ...toMachineArgs(machine), unit: name, ifDown: true } }
 
-const planStep = (diagnosis: Diagnosis, machine: string): Step =>
+const planStep = (diagnosis: Diagnosis, machine: string): RepairStep =>
   (isStart(diagnosis) ? planStart : planRestart)(diagnosis.service!, machine)
 
 /** By the services that the steps name, or else by all of the guest. */
-export const outcomeOf = (problem: Finding, steps: readonly AnyStep[]): Outcome => {
+export const outcomeOf = (problem: Finding, steps: readonly AnyStep[]): RepairOutcome => {
   const diagnoses = listDiagnoses(problem)
   const names = steps.flatMap(({ args }) => args.unit ?? args.container ?? [])
   const own = diagnoses.filter(
@@ -162,7 +162,7 @@ export const restartNeed: Repair = {
 }
 
 /** A service that crashes every few seconds is always on trial, so only a slow port is worth more time. */
-const judgeProof = (problem: Finding): Outcome =>
+const judgeProof = (problem: Finding): RepairOutcome =>
   listDiagnoses(problem)[0]?.reason === 'opening' ? 'starting' : undefined
 
 /** The repair of a service without a check has four names, by which owners switch it off. */

@@ -10,10 +10,10 @@ import type { Jobs } from '../jobs.ts'
 import { backupsKey } from '../steps/holds.ts'
 import { removeCopy } from './copies/copies.ts'
 import type { Copy } from './copies/store.ts'
-import { type Protection, release } from './protected-backups.ts'
+import { type BackupProtection, release } from './protected-backups.ts'
 import type { JobServices } from './services.ts'
 
-export type Leftovers = {
+export type RestoreLeftovers = {
   /** Does nothing while STOP is pressed. Never rejects. */
   removeLeftovers(): Promise<void>
   /** Copies that should be gone and are not, as sentences. */
@@ -36,8 +36,8 @@ const GIVE_UP_MS = days(30)
 export const createLeftovers = (
   services: JobServices,
   options: LeftoverOptions,
-  isNeeded: (due: Protection) => boolean,
-): Leftovers => {
+  isNeeded: (due: BackupProtection) => boolean,
+): RestoreLeftovers => {
   const { copies, protections, clock } = services
   const { jobs, stop, auditLog, log } = options
   const reasons = new Map<string, string>()
@@ -55,7 +55,7 @@ export const createLeftovers = (
     }
   }
 
-  const liftProtection = async (due: Protection): Promise<void> => {
+  const liftProtection = async (due: BackupProtection): Promise<void> => {
     const target = backupsKey(due.site, due.vmid)
     if (stop.state().pressed || jobs.whyHeld({ changes: [target], needs: [] })) return
     try {

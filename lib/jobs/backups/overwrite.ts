@@ -1,20 +1,20 @@
 /** Replaces a guest with a backup: what forbids that, what it would lose, and the restore itself. */
 import { AppError } from '../../base/errors.ts'
 import { harmless } from '../../base/sanitize.ts'
-import { type Disk, disksIn } from '../../cluster/proxmox/guest-disks.ts'
+import { type ConfiguredDisk, disksIn } from '../../cluster/proxmox/guest-disks.ts'
 import type { GuestRef } from '../../cluster/proxmox/guests.ts'
 import { requireSuccess } from '../../cluster/proxmox/tasks/own-tasks.ts'
 import { overwrite } from '../steps/destroy.ts'
 import type { Claim } from '../steps/guard.ts'
 import { type ApprovedGuest, eventsSince, readTasks } from '../steps/guest-mark.ts'
-import { pathOf, type Settings } from '../steps/settings.ts'
+import { type GuestSettings, pathOf } from '../steps/settings.ts'
 import { memoryOf } from '../steps/step.ts'
 import type { JobSite, Step } from '../steps/types.ts'
 import { writerOf } from '../steps/writer.ts'
 import type { RestorePlan } from './plan.ts'
 import { restoreParams } from './restore.ts'
 
-const placeOf = ({ key, options }: Disk): string =>
+const placeOf = ({ key, options }: ConfiguredDisk): string =>
   `${key} ${options.find((option) => option.startsWith('mp='))}`
 
 /**
@@ -22,8 +22,8 @@ const placeOf = ({ key, options }: Disk): string =>
  * volumes, and leaves those empty that the archive lacks (pve-container, `create_vm`).
  */
 export const whyNotOver = (
-  present: Settings,
-  archive: Settings,
+  present: GuestSettings,
+  archive: GuestSettings,
   { kind, vmid }: GuestRef,
 ): string | undefined => {
   if (present.protection === '1') return `${vmid} has Protection on. Switch it off in its options.`
@@ -101,7 +101,7 @@ export const restoreOver = async (
   const params = { ...restoreParams(plan), protection: liftsProtection ? 0 : undefined }
   await overwrite(site, step, claim, { asRoot: plan.asRoot, params })
   await requireNotReplaced(site, claim.guest, 1)
-  const configure = async (settings: Settings): Promise<void> => {
+  const configure = async (settings: GuestSettings): Promise<void> => {
     const write = await writerOf(site, plan)('PUT', `${pathOf(claim.guest.ref)}/config`, settings)
     requireSuccess(await write.outcome)
   }

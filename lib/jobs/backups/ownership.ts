@@ -1,11 +1,11 @@
 /** Reads what `ownerOf` needs to know of a guest before a restore or a deletion. */
 
 import { AppError } from '../../base/errors.ts'
-import { type Identity, type Owner, ownerOf, uidIn } from '../../base/ownership.ts'
+import { type Ownership, type OwnershipFacts, ownerOf, uidIn } from '../../base/ownership.ts'
 import { identityIn } from '../../cluster/guest-inventory.ts'
 import { kindOf } from '../../cluster/proxmox/files/archives.ts'
 import type { GuestRef } from '../../cluster/proxmox/guests.ts'
-import { pathOf, readSettings, type Settings } from '../steps/settings.ts'
+import { type GuestSettings, pathOf, readSettings } from '../steps/settings.ts'
 import type { JobSite } from '../steps/types.ts'
 
 type PendingRow = { key: string; value?: string; pending?: string }
@@ -14,8 +14,8 @@ type PendingRow = { key: string; value?: string; pending?: string }
 export const completeIdentity = async (
   { proxmox }: JobSite,
   ref: GuestRef,
-  settings: Settings,
-): Promise<Identity> => {
+  settings: GuestSettings,
+): Promise<OwnershipFacts> => {
   const identity = identityIn(ref.kind, settings)
   if (!identity.uid) return identity
   const rows = await proxmox.get<PendingRow[]>(`${pathOf(ref)}/pending`)
@@ -24,7 +24,7 @@ export const completeIdentity = async (
 }
 
 /** While its node is off, what Jarvis has read last. */
-export const readIdentity = async (site: JobSite, ref: GuestRef): Promise<Identity> => {
+export const readIdentity = async (site: JobSite, ref: GuestRef): Promise<OwnershipFacts> => {
   const { nodes } = await site.proxmox.cluster.status()
   if (nodes.some(({ name, online }) => name === ref.node && online))
     return completeIdentity(site, ref, await readSettings(site, ref))
@@ -32,8 +32,11 @@ export const readIdentity = async (site: JobSite, ref: GuestRef): Promise<Identi
   return (guest && site.owners.identityOf(guest)) ?? { kind: ref.kind, name: guest?.name }
 }
 
-export const ownerOfBackup = (volid: string, archive: Settings, guest: Identity): Owner =>
-  ownerOf({ is: 'backup', of: identityIn(kindOf(volid), archive) }, guest)
+export const ownerOfBackup = (
+  volid: string,
+  archive: GuestSettings,
+  guest: OwnershipFacts,
+): Ownership => ownerOf({ is: 'backup', of: identityIn(kindOf(volid), archive) }, guest)
 
 export const foreignBackup = (vmid: number): AppError =>
   new AppError(

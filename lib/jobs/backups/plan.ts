@@ -6,11 +6,11 @@ import { AppError } from '../../base/errors.ts'
 import { bytes } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { kindOf, readArchiveSettings } from '../../cluster/proxmox/files/archives.ts'
-import { type Disk, disksIn } from '../../cluster/proxmox/guest-disks.ts'
+import { type ConfiguredDisk, disksIn } from '../../cluster/proxmox/guest-disks.ts'
 import type { StorageRow, Vmid } from '../../cluster/proxmox/types.ts'
 import type { Room } from '../steps/guard.ts'
 import { isThick, reserveOf } from '../steps/room.ts'
-import { bridgesIn, hostKeysIn, type Settings, whyRoot } from '../steps/settings.ts'
+import { bridgesIn, type GuestSettings, hostKeysIn, whyRoot } from '../steps/settings.ts'
 import type { JobSite } from '../steps/types.ts'
 import { blameBackup } from './blame.ts'
 
@@ -31,7 +31,7 @@ export type RestorePlan = {
    * Set after a restore over the guest: a container's mounts of the node's folders, so that nothing is
    * unpacked into them, and the disks of a VM that backups leave out, which Proxmox detaches.
    */
-  binds: Settings
+  binds: GuestSettings
   memoryMiB: number
   /** This and what follows are absent in jobs of earlier releases. */
   room?: Room[]
@@ -48,7 +48,7 @@ export const readBackup = async (
   { proxmox }: JobSite,
   node: string,
   volume: string,
-): Promise<Settings> => {
+): Promise<GuestSettings> => {
   const options = { role: 'operate', timeout: minutes(2) } as const
   const settings = await readArchiveSettings(proxmox, node, volume, options).catch(blameBackup)
   if (settings) return settings
@@ -60,16 +60,16 @@ export const readBackup = async (
 /** Archives were rarely seen to unpack to more than this many times their size. */
 const UNPACKS_TO = 3
 
-export const declaredSize = (disks: readonly Disk[]): number =>
+export const declaredSize = (disks: readonly ConfiguredDisk[]): number =>
   disks.reduce((sum, { gib }) => sum + gib * 2 ** 30, 0)
 
-const unpackedSize = (disks: readonly Disk[], { volid, size }: Backup): number => {
+const unpackedSize = (disks: readonly ConfiguredDisk[], { volid, size }: Backup): number => {
   const data = /:backup\/(?:ct|vm)\//.test(volid) ? size : size * UNPACKS_TO
   return Math.min(data, declaredSize(disks) || data)
 }
 
 /** Deleting a guest frees the addresses of its MACs in an SDN zone with DHCP (pve-network, `del_ips_from_mac`). */
-const hasLease = async ({ proxmox }: JobSite, settings: Settings): Promise<boolean> => {
+const hasLease = async ({ proxmox }: JobSite, settings: GuestSettings): Promise<boolean> => {
   // These names are those of a node's own bridges.
   const networks = bridgesIn(settings).filter((bridge) => !/^vmbr\d+$/.test(bridge))
   if (networks.length === 0) return false
@@ -83,7 +83,7 @@ const hasLease = async ({ proxmox }: JobSite, settings: Settings): Promise<boole
   )
 }
 
-export type Wanted = {
+export type WantedRestore = {
   node: string
   backup: Backup
   /** Those of the node, if they were just read. */
@@ -91,11 +91,14 @@ export type Wanted = {
   /** Default: where the disks were. */
   storage?: string | undefined
   /** The present settings of the guest to restore over. Its host mounts stay. */
-  over?: Settings | undefined
+  over?: GuestSettings | undefined
 }
 
 /** Throws `conflict` if the restore would delete one of them. */
-const excludedDisks = (present: Settings, restored: readonly Disk[]): Disk[] => {
+const excludedDisks = (
+  present: GuestSettings,
+  restored: readonly ConfiguredDisk[],
+): ConfiguredDisk[] => {
   const excluded = disksIn(present).filter(({ isCdrom, isBackedUp }) => !isCdrom && !isBackedUp)
   const lost = excluded.filter(({ key }) => restored.some((disk) => disk.key === key))
   if (lost.length === 0) return excluded
@@ -109,8 +112,8 @@ const excludedDisks = (present: Settings, restored: readonly Disk[]): Disk[] => 
 /** Throws `conflict` with what is missing. */
 export const planRestore = async (
   site: JobSite,
-  settings: Settings,
-  { node, backup, storages: rows, storage, over }: Wanted,
+  settings: GuestSettings,
+  { node, backup, storages: rows, storage, over }: WantedRestore,
 ): Promise<RestorePlan> => {
   const kind = kindOf(backup.volid)
   if (settings.template === '1')
@@ -132,7 +135,7 @@ export const planRestore = async (
         next: `Restore beside the guest, and name a storage. For new backups, set backup=0 on ${passedThrough.key}.`,
       },
     )
-  const placeOf = (disk: Disk): string => storage ?? disk.storage ?? ''
+  const placeOf = (disk: ConfiguredDisk): string => storage ?? disk.storage ?? ''
   const storages = [...new Set(disks.map(placeOf))]
   // Over a guest, the token may name one storage, and no mounts.
   const isPlain = over && binds.length === 0 && (kind === 'qemu' || storages.length === 1)

@@ -10,7 +10,7 @@ import type { JobSite } from '../steps/types.ts'
  * It is stored before the backup exists, so the sentence `note` in the notes of the backup identifies it.
  * An owner who removes that sentence keeps the protection. `until` in ms.
  */
-export type Protection = {
+export type BackupProtection = {
   site: SiteId
   node: string
   storage: string
@@ -20,9 +20,9 @@ export type Protection = {
 }
 
 export type ProtectionStore = {
-  add(protection: Protection): void
-  due(now: number): Protection[]
-  remove(protection: Protection): void
+  add(protection: BackupProtection): void
+  due(now: number): BackupProtection[]
+  remove(protection: BackupProtection): void
 }
 
 export const createProtectionStore = (db: Db): ProtectionStore => ({
@@ -33,7 +33,7 @@ export const createProtectionStore = (db: Db): ProtectionStore => ({
     ),
   due: (now) =>
     db
-      .all<Protection>('select * from protected_backups where until <= ?', [now])
+      .all<BackupProtection>('select * from protected_backups where until <= ?', [now])
       .map((row) => ({ ...row, site: row.site || undefined })),
   remove: ({ site = '', storage, vmid, note }) =>
     void db.run(
@@ -46,7 +46,10 @@ export const createProtectionStore = (db: Db): ProtectionStore => ({
 const BEGINS_MS = minutes(10)
 
 /** Returns the backups that it has released; undefined if the backup may still be in the making. */
-export const release = async (site: JobSite, due: Protection): Promise<string[] | undefined> => {
+export const release = async (
+  site: JobSite,
+  due: BackupProtection,
+): Promise<string[] | undefined> => {
   const { node, storage, vmid, note, until } = due
   const { nodes } = site.proxmox
   if ((await nodes.tasks(node, { source: 'active', vmid, type: 'vzdump' })).some((t) => !t.endtime))

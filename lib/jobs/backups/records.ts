@@ -12,7 +12,7 @@ import { createTestStore, type TestStore } from './test-store.ts'
 type Worker = number | symbol
 
 /** The machines that a job shuts down or changes on purpose, by VMID or key. Their services raise no alarm. */
-export type Work = {
+export type MachineWork = {
   /** Until the job ends. It is kept in memory, so each step that needs it calls it. */
   begin(job: Worker, site: SiteId, machine: Vmid | string): void
   /** For all guests of the job, or for one. */
@@ -24,7 +24,7 @@ export type Records = {
   copies: CopyStore
   tests: TestStore
   protections: ProtectionStore
-  work: Work
+  work: MachineWork
 }
 
 export const createRecords = (db: Db): Records => {

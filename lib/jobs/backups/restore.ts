@@ -2,7 +2,7 @@
 import { AppError } from '../../base/errors.ts'
 import { guestScript } from '../../cluster/machine.ts'
 import type { GuestRef } from '../../cluster/proxmox/guests.ts'
-import { type Params, path } from '../../cluster/proxmox/path.ts'
+import { type ProxmoxParams, path } from '../../cluster/proxmox/path.ts'
 import { requireSuccess } from '../../cluster/proxmox/tasks/own-tasks.ts'
 import type { Vmid } from '../../cluster/proxmox/types.ts'
 import { restoreTaskName } from '../steps/destroy.ts'
@@ -11,12 +11,12 @@ import { taskType } from '../steps/power.ts'
 import {
   disconnecting,
   foreignDisksIn,
+  type GuestSettings,
   HARMLESS_RAW,
   hostKeysIn,
   pathOf,
   rawKeysIn,
   readSettings,
-  type Settings,
 } from '../steps/settings.ts'
 import { runTask } from '../steps/task.ts'
 import type { JobSite, Step } from '../steps/types.ts'
@@ -26,7 +26,7 @@ import type { RestorePlan } from './plan.ts'
 import { RESTORE_POOL, RESTORE_POOL_COMMENT } from './restore-pool.ts'
 
 /** Never starts the guest: `unique` would reconnect the cards of a container. */
-export const restoreParams = ({ kind, backup, params }: RestorePlan): Params =>
+export const restoreParams = ({ kind, backup, params }: RestorePlan): ProxmoxParams =>
   kind === 'lxc'
     ? { ostemplate: backup.volid, restore: 1, ...params }
     : { archive: backup.volid, ...params }
@@ -81,7 +81,7 @@ const DROP_RAW = guestScript(
   `sed -i -E '/^lxc\\./{/^(${HARMLESS_RAW.join('|')}) *[:=]/!d}' "/etc/pve/lxc/$1.conf"`,
 )
 
-const tiesIn = (settings: Settings, vmid: Vmid) => ({
+const tiesIn = (settings: GuestSettings, vmid: Vmid) => ({
   cards: disconnecting(settings),
   keys: [...hostKeysIn(settings), ...foreignDisksIn(settings, vmid)],
   raw: rawKeysIn(settings).filter((key) => !HARMLESS_RAW.includes(key)),

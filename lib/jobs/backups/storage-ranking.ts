@@ -2,7 +2,7 @@
 import type { StorageRow } from '../../cluster/proxmox/types.ts'
 
 /** These lists have names of storages. */
-export type Surroundings = {
+export type StorageUses = {
   /** They hold the disks of the guest, or the guest serves them. */
   ofGuest?: readonly string[]
   /** The enabled backup jobs that include the guest write to them. */
@@ -38,7 +38,7 @@ export const isOnSystemDisk = (row: StorageRow, all: readonly StorageRow[]): boo
 export const rankStorages = (
   usable: readonly StorageRow[],
   all: readonly StorageRow[],
-  { ofGuest = [], ofOwnJobs = [], ofAnyJob = [] }: Surroundings,
+  { ofGuest = [], ofOwnJobs = [], ofAnyJob = [] }: StorageUses,
 ): StorageRow[] => {
   const listMerits = (row: StorageRow): number[] =>
     [

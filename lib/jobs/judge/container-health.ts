@@ -24,12 +24,15 @@ type Details = {
   /** Its project, service and number, which stay when Compose gives it another name. */
   replica: string | undefined
 }
-export type Inspected = GuestContainer & Partial<Details>
+export type InspectedContainer = GuestContainer & Partial<Details>
 
 const ROW =
   /^(\w{64}) (\d{1,9}) policy=([a-z-]{0,20}) (true|false)(?: (\d{1,19}) (\d{1,19}) (\d{1,9}))?(?: replica=(?:([\w.-]{1,128}\/[\w.-]{1,128}\/\d{1,9})|.*))?$/gm
 
-export const withDetails = (containers: readonly GuestContainer[], output: string): Inspected[] => {
+export const withDetails = (
+  containers: readonly GuestContainer[],
+  output: string,
+): InspectedContainer[] => {
   const rows = new Map<string | undefined, string[]>(
     [...output.matchAll(ROW)].map((row) => [row[1], row]),
   )
@@ -50,7 +53,7 @@ export const withDetails = (containers: readonly GuestContainer[], output: strin
 }
 
 /** `needsMs`: it may take this long to pass. */
-export type ContainerFault = {
+export type ContainerHealthFault = {
   text: string
   needsMs?: number | undefined
   isStopped?: true
@@ -65,19 +68,25 @@ const SETTLES_MS = minutes(1)
  * The function that it returns judges one look, at a time in ms. `before` lacks the containers of a
  * job from an earlier release; their restarts then count from the first look.
  */
-export const watchContainers = (names: readonly string[], before: readonly Inspected[] = []) => {
-  const runOf = ({ id, restarts }: Inspected): string => `${id} ${restarts}`
+export const watchContainers = (
+  names: readonly string[],
+  before: readonly InspectedContainer[] = [],
+) => {
+  const runOf = ({ id, restarts }: InspectedContainer): string => `${id} ${restarts}`
   const runs = new Map(
     before.filter(({ id }) => id).map((one) => [one.name, { run: runOf(one), since: -Infinity }]),
   )
-  const hasJustRestarted = (now: Inspected, at: number): boolean => {
+  const hasJustRestarted = (now: InspectedContainer, at: number): boolean => {
     if (now.restarts === undefined) return now.isLooping === true
     const last = runs.get(now.name)
     if (last?.run !== runOf(now))
       runs.set(now.name, { run: runOf(now), since: last ? at : -Infinity })
     return now.restarts > 0 && at - runs.get(now.name)!.since < SETTLES_MS
   }
-  const judge = (now: Inspected | undefined, at: number): ContainerFault | undefined => {
+  const judge = (
+    now: InspectedContainer | undefined,
+    at: number,
+  ): ContainerHealthFault | undefined => {
     if (!now) return { text: 'is gone' }
     if (now.state === 'restarting') return { text: 'keeps restarting' }
     if (now.state === 'exited' && now.end?.isByHand)
@@ -89,7 +98,7 @@ export const watchContainers = (names: readonly string[], before: readonly Inspe
     if (now.health === 'starting') return { text: 'is not healthy yet', needsMs: now.startsMs }
     return now.health === 'unhealthy' ? { text: 'is unhealthy', isUnhealthy: true } : undefined
   }
-  return (containers: readonly Inspected[], at: number): ContainerFault[] =>
+  return (containers: readonly InspectedContainer[], at: number): ContainerHealthFault[] =>
     names.flatMap((name) => {
       const replica = before.find((one) => one.name === name)?.replica
       const now =

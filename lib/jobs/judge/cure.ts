@@ -5,7 +5,7 @@ import type { Application } from '../../cluster/applications/types.ts'
 import type { CheckState } from '../../cluster/checks/types.ts'
 import { downUnitsOf, isMissed } from '../../cluster/inside/faults.ts'
 import { findMode } from '../../cluster/inside/home-assistant.ts'
-import type { Inside, Owner } from '../../cluster/inside/types.ts'
+import type { Inside, ServiceOwner } from '../../cluster/inside/types.ts'
 import { type Machine, machineKey } from '../../cluster/machine.ts'
 import { serviceOf } from '../../incidents/diagnosis/evidence/target.ts'
 import type { JobSite } from '../steps/types.ts'
@@ -14,14 +14,14 @@ import { FIRST_RANDOM_PORT, type Health, leaveOut } from './health.ts'
 import { relatedChecks } from './related-checks.ts'
 
 /** Jobs store their cure. Those of 0.5.0 lack its optional fields. */
-export type Cure = {
+export type Goal = {
   /** These services must run. `ports` is set for a service without a check. */
-  services: (Owner & { ports?: readonly number[] | undefined })[]
+  services: (ServiceOwner & { ports?: readonly number[] | undefined })[]
   checks: string[]
   /** These checks of other services have failed for want of the repaired services. */
   dependants: string[]
   /** The other parts of the application must work too, but may have faults of their own. */
-  rest?: { services: Owner[]; checks: string[] }
+  rest?: { services: ServiceOwner[]; checks: string[] }
   /** One of the services, or the guest, did not run before the repair. */
   wasDown: boolean
   /** The change belongs to these services alone, unlike a package or a setting of the guest. */
@@ -30,12 +30,12 @@ export type Cure = {
   symptoms?: Record<string, string>
 }
 
-export const runsIn = ({ units = [], containers = [] }: Inside, { name }: Owner): boolean =>
+export const runsIn = ({ units = [], containers = [] }: Inside, { name }: ServiceOwner): boolean =>
   units.some((one) => one.name === name && one.state !== 'failed' && !one.end) ||
   containers.some((one) => one.name === name && one.state === 'running' && !one.isLooping)
 
 /** A service that somebody has stopped, or that has finished its work, has not failed. */
-export const hasFailedIn = (inside: Inside, { name }: Owner): boolean =>
+export const hasFailedIn = (inside: Inside, { name }: ServiceOwner): boolean =>
   downUnitsOf(inside).some((one) => one.name === name && one.end?.result !== 'stopped') ||
   (inside.containers ?? []).some((one) => one.name === name && (one.isLooping || isMissed(one)))
 
@@ -43,19 +43,19 @@ export const hasFailedIn = (inside: Inside, { name }: Owner): boolean =>
 const runsOnRequest = ({ check }: CheckState): boolean => check.type !== 'push'
 
 const nameCheck = ({ check }: CheckState): string => check.name
-const hasName = (all: readonly Owner[], name?: string): boolean =>
+const hasName = (all: readonly ServiceOwner[], name?: string): boolean =>
   all.some((one) => one.name === name)
 
 /** `meant` defaults to all `services`. `failing` names the checks of the outages that the repair is to end. */
 type Repaired = {
-  services: readonly Owner[]
-  meant?: readonly Owner[] | undefined
+  services: readonly ServiceOwner[]
+  meant?: readonly ServiceOwner[] | undefined
   failing: readonly string[]
   wasDown: boolean
 }
 
 /** Plans by what Jarvis has last seen. Without services, the cure is that of the failing checks. */
-export const planCure = (site: JobSite, ref: Machine, repaired: Repaired): Required<Cure> => {
+export const planGoal = (site: JobSite, ref: Machine, repaired: Repaired): Required<Goal> => {
   const { services, meant = services, failing, wasDown } = repaired
   const inside = site.insideOf(machineKey(ref))
   const all = site.allChecks().filter(runsOnRequest)
@@ -106,14 +106,14 @@ export const planCure = (site: JobSite, ref: Machine, repaired: Repaired): Requi
 }
 
 /** Returns all that has to work. What a repaired service showed before, such as a mistyped port, does not count. */
-export const addCure = (before: Health, cure: Cure): Health => {
+export const addGoal = (before: Health, cure: Goal): Health => {
   const { services, checks, dependants, rest = { services: [], checks: [] } } = cure
   const all = [...services, ...rest.services]
   const wanted = leaveOut(
     before,
     (cure.wasDown ? all : services).map(({ name }) => name),
   )
-  const listNames = (kind: Owner['kind'], others: readonly string[]): string[] => [
+  const listNames = (kind: ServiceOwner['kind'], others: readonly string[]): string[] => [
     ...new Set([...others, ...all.filter((one) => one.kind === kind).map(({ name }) => name)]),
   ]
   // Many images have a health check that never passes, so it decides only where no other check does.
@@ -142,7 +142,7 @@ const MODE_FAULTS = {
 } as const
 
 /** Any other service may be idle or finished, but a repaired service must run and listen. */
-export const faultsOfCure = (inside: Inside, { services }: Cure): Fault[] =>
+export const faultsOfGoal = (inside: Inside, { services }: Goal): Fault[] =>
   services.flatMap((service): Fault | [] => {
     const { name: of, ports = [] } = service
     if (service.kind === 'container' && !inside.containers) return []
@@ -155,7 +155,7 @@ export const faultsOfCure = (inside: Inside, { services }: Cure): Fault[] =>
   })
 
 /** A unit that runs and listens nowhere may be starting without any sign of work. */
-export const isAnySilent = (inside: Inside, { services }: Cure): boolean => {
+export const isAnySilent = (inside: Inside, { services }: Goal): boolean => {
   const listeners = [...inside.ports, ...(inside.sockets ?? [])].flatMap(({ owner }) => owner ?? [])
   return services.some(
     (one) => one.kind === 'unit' && runsIn(inside, one) && !hasName(listeners, one.name),
@@ -166,7 +166,7 @@ export const isAnySilent = (inside: Inside, { services }: Cure): boolean => {
  * An undo would bring the first fault back, so a repair that has got further is never called broken for a wrong
  * answer. Where it has got no further, only signs of a start are worth a long wait.
  */
-export const weighFault = (fault: Fault, before: Health, cure: Cure): FaultKind => {
+export const weighFault = (fault: Fault, before: Health, cure: Goal): FaultKind => {
   const { kind, of = '', symptom } = fault
   if (kind === 'starting' || kind === 'unchecked' || kind === 'unseen') return kind
   const isCheck = symptom !== undefined

@@ -2,7 +2,7 @@
 import { count } from '../../base/format.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import type { CheckState } from '../../cluster/checks/types.ts'
-import type { Inside, Owner } from '../../cluster/inside/types.ts'
+import type { Inside, ServiceOwner } from '../../cluster/inside/types.ts'
 import { meaningOf } from '../../incidents/diagnosis/reasons.ts'
 import type { Diagnosis } from '../../incidents/diagnosis/record.ts'
 import { badMountsIn, type Health, portsIn } from './health.ts'
@@ -126,7 +126,7 @@ export const faultsOfLostChecks = (
       text: `the check ${harmless(name)} was paused or deleted`,
     }))
 
-const judgeClosedPort = (owner: Owner | undefined, inside: Inside): FaultKind => {
+const judgeClosedPort = (owner: ServiceOwner | undefined, inside: Inside): FaultKind => {
   const { units, containers, incomplete } = inside
   if (!containers && incomplete?.includes('containers')) return 'unready'
   if (owner?.kind === 'container') {

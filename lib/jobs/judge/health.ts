@@ -7,13 +7,13 @@ import type { CheckState } from '../../cluster/checks/types.ts'
 import { selectApplications } from '../../cluster/inside/node-units.ts'
 import { parseLook } from '../../cluster/inside/parse.ts'
 import { LOOK } from '../../cluster/inside/script.ts'
-import type { Inside, Owner } from '../../cluster/inside/types.ts'
+import type { Inside, ServiceOwner } from '../../cluster/inside/types.ts'
 import { type Machine, machineKey, runOn } from '../../cluster/machine.ts'
 import type { JobSite, Step } from '../steps/types.ts'
-import { INSPECT, type Inspected, withDetails } from './container-health.ts'
+import { INSPECT, type InspectedContainer, withDetails } from './container-health.ts'
 import { relatedChecks } from './related-checks.ts'
 import { listVanished, parseUnitFiles, UNIT_FILES, type UnitFiles } from './unit-files.ts'
-import { parseRestarts, type Restarts, UNIT_RESTARTS } from './unit-restarts.ts'
+import { parseRestarts, type RestartCounts, UNIT_RESTARTS } from './unit-restarts.ts'
 
 /** Names of passing checks, active units and running Docker containers, and open TCP ports. */
 export type Health = {
@@ -22,13 +22,13 @@ export type Health = {
   containers: string[]
   ports: number[]
   /** Those containers in detail. Jobs of earlier releases lack it, and what follows. */
-  inspected?: Inspected[]
+  inspected?: InspectedContainer[]
   /** Passing checks of others: those on which it depends, and those that depend on it. */
   needs?: string[]
   dependants?: string[]
   /** By port. */
-  owners?: Record<number, Owner | undefined>
-  restarts?: Restarts | undefined
+  owners?: Record<number, ServiceOwner | undefined>
+  restarts?: RestartCounts | undefined
   unitFiles?: UnitFiles
   /** Those that were missing, silent or read-only already. */
   badMounts?: string[]
@@ -85,7 +85,7 @@ export const inspect = async (
   { signal }: Pick<Step, 'signal'>,
   ref: Machine,
   { containers = [] }: Inside,
-): Promise<Inspected[]> => {
+): Promise<InspectedContainer[]> => {
   const ids = containers.flatMap(({ id }) => id ?? [])
   if (ids.length === 0) return []
   const ran = await runOn(site.ssh, ref, { script: INSPECT, args: ids, signal }).catch(
@@ -99,7 +99,7 @@ export const readRestarts = async (
   site: JobSite,
   { signal }: Pick<Step, 'signal'>,
   ref: Machine,
-): Promise<Restarts | undefined> => {
+): Promise<RestartCounts | undefined> => {
   const ran = await runOn(site.ssh, ref, { script: UNIT_RESTARTS, args: [], signal }).catch(
     () => undefined,
   )

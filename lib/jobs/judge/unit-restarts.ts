@@ -8,10 +8,10 @@ export const UNIT_RESTARTS = guestScript(
 )
 
 /** By the name of the unit, without those that have none. A start by hand resets the counter. */
-export type Restarts = Record<string, number>
+export type RestartCounts = Record<string, number>
 
-export const parseRestarts = (output: string): Restarts => {
-  const restarts: Restarts = {}
+export const parseRestarts = (output: string): RestartCounts => {
+  const restarts: RestartCounts = {}
   for (const block of output.split('\n\n')) {
     const name = /^Id=(\S{1,128}\.service)$/m.exec(block)?.[1]
     const count = Number(/^NRestarts=(\d{1,9})$/m.exec(block)?.[1])
@@ -29,12 +29,15 @@ const HABITUAL = 10
  * The function that it returns takes the counters at a time in ms, and names the units that have just restarted.
  * Without `before`, the first counters take its place. A `repaired` unit has no habit that would excuse it.
  */
-export const watchRestarts = (before: Restarts | undefined, repaired: readonly string[] = []) => {
+export const watchRestarts = (
+  before: RestartCounts | undefined,
+  repaired: readonly string[] = [],
+) => {
   let [first, last] = [before, before]
   const restartedAt = new Map<string, number>()
   const isHabitual = (name: string): boolean =>
     (first?.[name] ?? 0) >= HABITUAL && !repaired.includes(name)
-  return (now: Restarts | undefined, at: number): string[] => {
+  return (now: RestartCounts | undefined, at: number): string[] => {
     first ??= now
     for (const [name, count] of Object.entries(now ?? {}))
       if (last && count !== last[name] && !isHabitual(name)) restartedAt.set(name, at)

@@ -9,7 +9,7 @@ import { isRunning } from '../steps/power.ts'
 import { START } from '../steps/start-containers.ts'
 import type { JobSite, Step } from '../steps/types.ts'
 import { watchContainers } from './container-health.ts'
-import { addCure, type Cure, faultsOfCure, isAnySilent, weighFault } from './cure.ts'
+import { addGoal, faultsOfGoal, type Goal, isAnySilent, weighFault } from './cure.ts'
 import {
   decidingKind,
   describeFaults,
@@ -56,7 +56,7 @@ const watchFaults = (
   step: Pick<Step, 'signal'>,
   ref: Machine,
   before: Health,
-  cure?: Cure,
+  cure?: Goal,
 ) => {
   const judgeContainers = watchContainers(before.containers, before.inspected)
   const judgeRestarts = watchRestarts(
@@ -96,7 +96,7 @@ const watchFaults = (
       const kind = inside.incomplete?.includes('containers') ? 'unseen' : seen
       faults.push({ text: fault.text, kind, of: fault.name, hasAnswered: fault.isUnhealthy })
     }
-    for (const fault of cure ? faultsOfCure(inside, cure) : [])
+    for (const fault of cure ? faultsOfGoal(inside, cure) : [])
       if (!faults.some(({ of }) => of === fault.of)) faults.push(fault)
     for (const name of await findVanished(site, step, ref, before, inside))
       faults.push({ text: `${nameOf(name)} no longer exists`, kind: 'broken' })
@@ -166,7 +166,7 @@ const pauseAfter = (waitedMs: number): number =>
 
 type Options = {
   /** An update cures nothing, and only has to keep what worked. */
-  cure?: Cure | undefined
+  cure?: Goal | undefined
   hasBooted?: boolean | undefined
   hasNewDocker?: boolean | undefined
   holdsMs?: number | undefined
@@ -176,7 +176,7 @@ type Options = {
   hasOtherError?(): Promise<boolean>
 }
 
-export const chooseHold = (cure: Cure | undefined): number => {
+export const chooseHold = (cure: Goal | undefined): number => {
   if (!cure) return HOLDS_MS
   return cure.services.some(({ ports }) => ports) ? LASTS_MS : CURES_MS
 }
@@ -200,7 +200,7 @@ export const awaitVerdict = async (
   }: Options = {},
 ): Promise<Verdict> => {
   const { clock } = site
-  const findFaults = watchFaults(site, step, ref, cure ? addCure(before, cure) : before, cure)
+  const findFaults = watchFaults(site, step, ref, cure ? addGoal(before, cure) : before, cure)
   const began = clock.monotonic()
   /** For how long each kind has decided so far. */
   const spentMs = new Map<FaultKind, number>()

@@ -22,12 +22,12 @@ export type Times = {
 }
 
 /** Work begins from `from` on, and before `until`. */
-export type Window = { from: number; until: number }
+export type ScheduleWindow = { from: number; until: number }
 
-type Around = { last: Window; next: Window }
+type Around = { last: ScheduleWindow; next: ScheduleWindow }
 
 /** Its only hour is the one that summer time skips. */
-const isEmpty = ({ from, until }: Window): boolean => from >= until
+const isEmpty = ({ from, until }: ScheduleWindow): boolean => from >= until
 
 /** Croner takes milliseconds for a date in a time zone, and a schedule is asked every minute. */
 const known = new Map<string, Around & { validUntil: number }>()
@@ -40,7 +40,7 @@ export const windowsAround = (times: Times, timeZone: string, now: number): Arou
   const weekday = times.day === 'daily' ? '*' : WEEKDAYS.indexOf(times.day)
   const begins = new Cron(`0 ${times.hour} * * ${weekday}`, { timezone: timeZone })
   const ends = new Cron(`0 ${(times.hour + times.hours) % 24} * * *`, { timezone: timeZone })
-  const after = (at: number): Window => {
+  const after = (at: number): ScheduleWindow => {
     const from = begins.nextRun(new Date(at))!.getTime()
     return { from, until: ends.nextRun(new Date(from - seconds(1)))!.getTime() }
   }
@@ -57,10 +57,10 @@ export const windowsAround = (times: Times, timeZone: string, now: number): Arou
 /** The last window, if no run has begun in it or later. Its time before the approval does not count. */
 export const windowWithoutRun = (
   schedule: Times & { approvedAt: number },
-  lastRun: Pick<Window, 'from'> | undefined,
+  lastRun: Pick<ScheduleWindow, 'from'> | undefined,
   timeZone: string,
   now: number,
-): (Window & { isMissed: boolean }) | undefined => {
+): (ScheduleWindow & { isMissed: boolean }) | undefined => {
   const { last } = windowsAround(schedule, timeZone, now)
   const from = Math.max(last.from, schedule.approvedAt)
   // A run far in the future was made by a wrong clock.
@@ -75,7 +75,7 @@ export const dayAndTime = (at: number, timeZone: string): string =>
 /** A missed window is reported, and never made up for at another hour. */
 export const describeMissed = (
   times: Times,
-  missed: Window,
+  missed: ScheduleWindow,
   timeZone: string,
   now: number,
 ): string => {

@@ -12,7 +12,7 @@ import { isOnRootDisk } from '../../incidents/problems/root-disk.ts'
 import type { JobSite } from '../steps/types.ts'
 import { parsePool } from './pools.ts'
 import { POOL, USE } from './scripts.ts'
-import type { Disk, Place } from './types.ts'
+import type { Disk, DiskArgs } from './types.ts'
 
 export type SpaceSite = Pick<JobSite, 'ssh' | 'proxmox' | 'cluster'>
 
@@ -56,7 +56,7 @@ export const diskInGuest = (guest: GuestRef, label: string, mount = '/'): Disk =
 })
 
 /** Throws `not-found` for a storage that the node cannot use. */
-export const diskOnNode = async (site: SpaceSite, node: string, place: Place): Promise<Disk> => {
+export const diskOnNode = async (site: SpaceSite, node: string, place: DiskArgs): Promise<Disk> => {
   const snapshot = site.cluster.snapshot()
   const all = snapshot.storages.filter(
     ({ nodes, condition }) => nodes.includes(node) && condition === 'available',

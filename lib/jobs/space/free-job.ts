@@ -23,13 +23,13 @@ import { offerFiles, offerKernels } from './offer-files.ts'
 import { isExpired } from './offer-volumes.ts'
 import { sizeOf } from './parts.ts'
 import { FREE } from './scripts.ts'
-import type { Disk, Item } from './types.ts'
+import type { Disk, SpaceItem } from './types.ts'
 
 /** `guest`: the one whose file system it is. `before`: at the approval. */
 export type FreeInput = InSite & {
   disk: Disk
   guest?: ApprovedGuest | undefined
-  items: Item[]
+  items: SpaceItem[]
   before: Use
 }
 
@@ -63,7 +63,7 @@ const runToItsEnd = async (site: JobSite, node: string, words: string[]): Promis
 const stillOffered = async (
   site: JobSite,
   disk: Disk,
-  item: Item & { ids: string[] },
+  item: SpaceItem & { ids: string[] },
 ): Promise<string[]> => {
   const { items, notes } = await (item.kind === 'kernels' ? offerKernels : offerFiles)(site, disk)
   if (notes[0]) throw new AppError('failed', notes[0])
@@ -77,7 +77,7 @@ const remove = async (
   services: UpdateServices,
   step: Step,
   input: FreeInput,
-  item: Item,
+  item: SpaceItem,
 ): Promise<void> => {
   const site = services.siteOf(input.site)
   const { disk, guest } = input
@@ -119,7 +119,11 @@ const remove = async (
   else await runAt(site, disk, FREE, [mount, item.kind, ...ids], limits)
 }
 
-const stepsOf = (services: UpdateServices, input: FreeInput, item: Item): JobStep<FreeInput>[] => {
+const stepsOf = (
+  services: UpdateServices,
+  input: FreeInput,
+  item: SpaceItem,
+): JobStep<FreeInput>[] => {
   // One item that cannot go must not keep the disk full.
   const stepOf = (name: string, title: string, work: (step: Step) => Promise<unknown>) =>
     repeatable<FreeInput>(

@@ -4,7 +4,7 @@ import { isOfProxmox } from '../../cluster/inside/node-units.ts'
 import { guestScript } from '../../cluster/machine.ts'
 import { runAt, type SpaceSite } from './disk.ts'
 import { DONE, FILE_SYSTEM } from './scripts.ts'
-import type { Disk, Item, Offer } from './types.ts'
+import type { Disk, SpaceItem, SpaceOffer } from './types.ts'
 
 /** `id` is that of its item, and `size` is in bytes. */
 type GrowingLog = { id: string; size: number; inode: string; unit: string; path: string }
@@ -74,9 +74,9 @@ export const listGrowingLogs = async (site: SpaceSite, disk: LogDisk): Promise<G
     .filter(({ unit }) => disk.guest || mayRestartOnNode(unit))
     .sort((a, b) => b.size - a.size)
 
-export const offerGrowingLogs = async (site: SpaceSite, disk: Disk): Promise<Offer> => ({
+export const offerGrowingLogs = async (site: SpaceSite, disk: Disk): Promise<SpaceOffer> => ({
   items: (await listGrowingLogs(site, disk)).map(
-    ({ id, size, inode, unit, path }): Item => ({
+    ({ id, size, inode, unit, path }): SpaceItem => ({
       kind: 'growing-log',
       id,
       title: `The log ${path}, except for its last lines`,

@@ -8,7 +8,7 @@ import { retained } from '../backups/retention.ts'
 import type { JobServices } from '../backups/services.ts'
 import type { JobSite } from '../steps/types.ts'
 import { labelOf, listContent, sizeOf } from './parts.ts'
-import type { Disk, Offer, Wanted } from './types.ts'
+import type { Disk, SpaceOffer, WantedSpace } from './types.ts'
 
 /** Proxmox opens each archive to tell whose it is. Jarvis remembers that, so the next look gets further. */
 const PLANS_MS = seconds(12)
@@ -37,9 +37,9 @@ export const offerBackups = async (
   services: JobServices,
   site: JobSite,
   { node, storage, plugin }: Disk['storages'][number] & { node: string },
-  { keepLast, ids }: Wanted,
-): Promise<Offer> => {
-  const offer: Offer = { items: [], notes: [] }
+  { keepLast, ids }: WantedSpace,
+): Promise<SpaceOffer> => {
+  const offer: SpaceOffer = { items: [], notes: [] }
   const until = site.clock.monotonic() + PLANS_MS
   const config = (await site.proxmox.storages()).find((one) => one.storage === storage)
   const retention = keepLast ? { last: keepLast } : (config?.retention ?? {})

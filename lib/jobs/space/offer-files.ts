@@ -8,7 +8,7 @@ import { kernels, objectionOfApt, oldKernels } from './kernels.ts'
 import {
   type DockerUse,
   findUnused,
-  type Image,
+  type ImageUse,
   imageItems,
   isPinned,
   isReplaced,
@@ -16,7 +16,7 @@ import {
 } from './offer-images.ts'
 import { sizeOf } from './parts.ts'
 import { OFFER, PINS, SEARCHES_S } from './scripts.ts'
-import type { Disk, Item, Offer } from './types.ts'
+import type { Disk, SpaceItem, SpaceOffer } from './types.ts'
 
 const BLOCK = 512
 
@@ -29,7 +29,7 @@ const TITLES = {
   'build-cache': 'The build cache of Docker',
 }
 
-const plainItem = (kind: keyof typeof TITLES, size: number, caution?: string): Item => ({
+const plainItem = (kind: keyof typeof TITLES, size: number, caution?: string): SpaceItem => ({
   kind,
   id: kind,
   title: TITLES[kind],
@@ -38,7 +38,7 @@ const plainItem = (kind: keyof typeof TITLES, size: number, caution?: string): I
   caution,
 })
 
-const fileItems = (output: string): Item[] => {
+const fileItems = (output: string): SpaceItem[] => {
   const sizeAfter = (word: string): number =>
     Number(new RegExp(`^${word} (\\d{1,13})$`, 'm').exec(output)?.[1] ?? 0) * BLOCK
   const newestS = /^newest-journal (\d{1,11})$/m.exec(output)?.[1]
@@ -78,8 +78,8 @@ const fileItems = (output: string): Item[] => {
 const dropPinned = async (
   site: JobSite,
   disk: Disk,
-  images: Image[],
-): Promise<Image[] | undefined> => {
+  images: ImageUse[],
+): Promise<ImageUse[] | undefined> => {
   if (images.length === 0) return []
   try {
     const output = await runAt(site, disk, PINS, [], { timeoutMs: seconds(SEARCHES_S + 2) })
@@ -98,7 +98,7 @@ export const offerFiles = async (
   site: JobSite,
   disk: Disk,
   kept: readonly string[] = [],
-): Promise<Offer> => {
+): Promise<SpaceOffer> => {
   const output = await runAt(site, disk, OFFER, [disk.mount ?? '/'])
   const items = fileItems(output)
   // The Supervisor removes the container of a stopped add-on, whose image then seems unused.
@@ -115,7 +115,7 @@ export const offerFiles = async (
   const unused = findUnused(all)
   // The containerd store gives a digest also to an image that has never been in a registry.
   const isClassic = /^classic store$/m.test(output)
-  const isDispensable = (image: Image): boolean =>
+  const isDispensable = (image: ImageUse): boolean =>
     isReplaced(image, all) && !isPinned(image, new Set(kept))
   const replaced = isClassic ? unused.filter(isDispensable) : []
   items.push(...imageItems(unused, await dropPinned(site, disk, replaced)))
@@ -124,7 +124,7 @@ export const offerFiles = async (
   return { items, notes: [] }
 }
 
-export const offerKernels = async (site: JobSite, { node }: Disk): Promise<Offer> => {
+export const offerKernels = async (site: JobSite, { node }: Disk): Promise<SpaceOffer> => {
   const read = (words: string | string[]) =>
     sshOf(site).exec(node, words, { timeoutMs: seconds(10) })
   const old = oldKernels(kernels.parse((await read(kernels.script)).stdout))
@@ -133,7 +133,7 @@ export const offerKernels = async (site: JobSite, { node }: Disk): Promise<Offer
   const objection = await objectionOfApt(read, ids)
   if (objection) return { items: [], notes: [`Old kernels are not offered: ${objection}`] }
   const names = old.map(({ version }) => version)
-  const item: Item = {
+  const item: SpaceItem = {
     kind: 'kernels',
     id: 'kernels',
     title: 'Old kernels',

@@ -3,7 +3,7 @@ import * as z from 'zod'
 import { lazy } from '../../base/lazy.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { sizeOf } from './parts.ts'
-import type { Item } from './types.ts'
+import type { SpaceItem } from './types.ts'
 
 const MOST_IMAGES = 200
 
@@ -30,7 +30,7 @@ const dockerUse = lazy(() => {
 })
 
 export type DockerUse = z.output<ReturnType<typeof dockerUse>>
-export type Image = NonNullable<DockerUse['Images']>[number]
+export type ImageUse = NonNullable<DockerUse['Images']>[number]
 
 /** Reads the engine's answer to `/system/df`, and throws if it has another shape. */
 export const parseDockerUse = (answer: string): DockerUse => dockerUse().parse(JSON.parse(answer))
@@ -38,11 +38,11 @@ export const parseDockerUse = (answer: string): DockerUse => dockerUse().parse(J
 const repositoryOf = (name: string): string => name.replace(/@.*|:[^:/]*$/, '')
 
 /** An image with a tag and no digest was built here, and one with two tags was given one on purpose. */
-const mayGo = ({ RepoTags, RepoDigests }: Image): boolean =>
+const mayGo = ({ RepoTags, RepoDigests }: ImageUse): boolean =>
   RepoTags.length === 0 || (RepoTags.length === 1 && RepoDigests.length > 0)
 
 /** Docker gives -1 if it has not counted the containers of an image, which then counts as used. */
-export const findUnused = (all: readonly Image[]): Image[] => {
+export const findUnused = (all: readonly ImageUse[]): ImageUse[] => {
   const parents = new Set(all.map(({ ParentId }) => ParentId))
   return all
     .filter((image) => image.Containers === 0 && !parents.has(image.Id) && mayGo(image))
@@ -51,7 +51,7 @@ export const findUnused = (all: readonly Image[]): Image[] => {
 }
 
 /** A replaced image came from a registry and has no tag, and a container uses one that has and is not older. */
-export const isReplaced = (image: Image, all: readonly Image[]): boolean => {
+export const isReplaced = (image: ImageUse, all: readonly ImageUse[]): boolean => {
   const hasSuccessorIn = (repository: string): boolean =>
     all.some(
       ({ Containers, Created, RepoTags }) =>
@@ -66,13 +66,13 @@ export const isReplaced = (image: Image, all: readonly Image[]): boolean => {
 }
 
 /** `pins` holds digests and ids in the form `sha256:…`. */
-export const isPinned = ({ Id, RepoDigests }: Image, pins: ReadonlySet<string>): boolean =>
+export const isPinned = ({ Id, RepoDigests }: ImageUse, pins: ReadonlySet<string>): boolean =>
   pins.has(Id) || RepoDigests.some((name) => pins.has(name.replace(/.*@/, '')))
 
-const nameOf = ({ Id, RepoTags: [tag], RepoDigests: [digest] }: Image): string =>
+const nameOf = ({ Id, RepoTags: [tag], RepoDigests: [digest] }: ImageUse): string =>
   harmless(tag ?? `${digest ? repositoryOf(digest) : 'unnamed'} ${Id.slice(7, 19)}`)
 
-const itemOf = (id: string, title: string, images: Image[], caution?: string): Item => {
+const itemOf = (id: string, title: string, images: ImageUse[], caution?: string): SpaceItem => {
   const byName = images.toSorted((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1))
   return {
     kind: 'images',
@@ -86,7 +86,7 @@ const itemOf = (id: string, title: string, images: Image[], caution?: string): I
 }
 
 /** `unneeded` are those of `unused` that are ticked. It is undefined if the search for pins has failed. */
-export const imageItems = (unused: Image[], unneeded: Image[] | undefined): Item[] => {
+export const imageItems = (unused: ImageUse[], unneeded: ImageUse[] | undefined): SpaceItem[] => {
   const others = unused.filter((image) => !unneeded?.includes(image))
   const doubt = unneeded
     ? 'A project may still need these images'

@@ -13,7 +13,7 @@ import type { UpdateServices } from '../updates/services.ts'
 import { runAt } from './disk.ts'
 import { holdsDisks, labelOf, listWithDisks } from './parts.ts'
 import { POOL } from './scripts.ts'
-import type { Disk, Item, Offer } from './types.ts'
+import type { Disk, SpaceItem, SpaceOffer } from './types.ts'
 
 const see = async (site: JobSite, { node, vmid, kind }: GuestState) => {
   const ref = { node, vmid, kind }
@@ -28,8 +28,8 @@ export const offerSnapshots = async (
   services: UpdateServices,
   site: JobSite,
   disk: Disk,
-): Promise<Offer> => {
-  const items: Item[] = []
+): Promise<SpaceOffer> => {
+  const items: SpaceItem[] = []
   for (const one of services.probations.all()) {
     const { snapshot: name, vmid, at } = one
     const state = site.cluster.guest(vmid)
@@ -70,7 +70,7 @@ const trimmableOf = async (
   site: JobSite,
   state: GuestState,
   volumes: StorageContent[],
-): Promise<Item[]> => {
+): Promise<SpaceItem[]> => {
   const { guest, settings } = await see(site, state)
   // A snapshot holds the blocks.
   if (settings.lock || Object.keys(guest.mark.snapshots).length > 0) return []
@@ -104,7 +104,7 @@ const trimmableOf = async (
 }
 
 /** Of the running guests with the largest volumes. */
-export const offerTrims = async (site: JobSite, { node, storages }: Disk): Promise<Offer> => {
+export const offerTrims = async (site: JobSite, { node, storages }: Disk): Promise<SpaceOffer> => {
   const thin = storages.filter((one) => THIN.includes(one.plugin) && holdsDisks(one))
   const lists = await Promise.all(thin.map((one) => listWithDisks(site, node, one)))
   const volumes = lists
@@ -114,7 +114,7 @@ export const offerTrims = async (site: JobSite, { node, storages }: Disk): Promi
   const guests = [...new Set(volumes.flatMap(({ vmid = 0 }) => site.cluster.guest(vmid) ?? []))]
     .filter((guest) => guest.node === node && guest.condition === 'running')
     .slice(0, MOST_TRIMMED)
-  const items: Item[] = []
+  const items: SpaceItem[] = []
   for (const guest of guests) items.push(...(await trimmableOf(site, guest, volumes)))
   return { items, notes: [] }
 }

@@ -8,7 +8,7 @@ import { offerGrowingLogs } from './growing-logs.ts'
 import { offerBackups } from './offer-backups.ts'
 import { offerFiles, offerKernels } from './offer-files.ts'
 import { offerSnapshots, offerTrims } from './offer-volumes.ts'
-import type { Disk, Offer, Wanted } from './types.ts'
+import type { Disk, SpaceOffer, WantedSpace } from './types.ts'
 
 /** Less is not worth a line. */
 const LEAST = 2 ** 20
@@ -18,11 +18,11 @@ export const readOffer = async (
   services: UpdateServices,
   site: JobSite,
   disk: Disk,
-  wanted: Wanted,
-): Promise<Offer> => {
+  wanted: WantedSpace,
+): Promise<SpaceOffer> => {
   const { node, guest, mount, storages } = disk
-  const offers: Promise<Offer>[] = []
-  const add = (what: string, offer: Promise<Offer>): void => {
+  const offers: Promise<SpaceOffer>[] = []
+  const add = (what: string, offer: Promise<SpaceOffer>): void => {
     const noteOf = (thrown: unknown) =>
       `${what} could not be checked. ${harmless(messageOf(thrown))}`
     offers.push(offer.catch((thrown) => ({ items: [], notes: [noteOf(thrown)] })))

@@ -9,11 +9,11 @@ import type { Use } from '../../cluster/state/types.ts'
 import { runAt, type SpaceSite } from './disk.ts'
 import { parsePool } from './pools.ts'
 import { CONTENT, COUNTS_S, PARTS, POOL } from './scripts.ts'
-import type { Disk, Part } from './types.ts'
+import type { Disk, SpacePart } from './types.ts'
 
 /** `counted`: bytes, also in what is too small to be a part. */
-export type Counted = { parts: Part[]; counted: number; isCutOff?: boolean }
-export type Parts = { parts: Part[]; notes: string[]; isCutOff?: boolean | undefined }
+export type Counted = { parts: SpacePart[]; counted: number; isCutOff?: boolean }
+export type SpaceBreakdown = { parts: SpacePart[]; notes: string[]; isCutOff?: boolean | undefined }
 
 /** Shares of the used space: du lists what reaches the first, and the second makes it a part. */
 const LISTED = 0.01
@@ -28,7 +28,7 @@ export const sizeOf = (things: readonly { size?: number | undefined }[]): number
 
 /** A folder is a part with what is left of it beside the parts inside it. */
 export const parseParts = (output: string, mount: string, used: number): Counted => {
-  const parts: (Part & { path: string })[] = []
+  const parts: (SpacePart & { path: string })[] = []
   for (const [, kib, time, path = ''] of output.matchAll(/^(\d{1,13})\t(?:(\d+)\t)?(\..*)$/gm)) {
     if (parts.length === MOST_PARTS) break
     const inner = parts.filter((one) => one.path.startsWith(`${path}/`))
@@ -97,7 +97,7 @@ export const labelOf = ({ cluster }: SpaceSite, vmid: number): string => {
 
 const countContent = async (site: SpaceSite, { node, storages }: Disk): Promise<Counted> => {
   const lists = await Promise.all(storages.map((one) => listWithDisks(site, node, one)))
-  const byName = new Map<string, Part>()
+  const byName = new Map<string, SpacePart>()
   for (const { content, vmid, size = 0, used = size, ctime = 0 } of lists.flat()) {
     const name = `${NOUNS[content] ?? 'Other files'}${vmid ? ` of ${labelOf(site, vmid)}` : ''}`
     const part = byName.get(name) ?? { name, size: 0 }
@@ -128,7 +128,7 @@ const methodFor = ({ ssh }: SpaceSite, { pool, mount, storage }: Disk) => {
   return { count: countContent, unseen: `${disks}snapshots, or files that Proxmox does not list` }
 }
 
-export const readParts = async (site: SpaceSite, disk: Disk, use: Use): Promise<Parts> => {
+export const readParts = async (site: SpaceSite, disk: Disk, use: Use): Promise<SpaceBreakdown> => {
   const { count, unseen } = methodFor(site, disk)
   const { parts, counted, isCutOff } = await count(site, disk, use)
   const rest = use.used - counted

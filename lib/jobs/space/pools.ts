@@ -2,12 +2,12 @@
 import { harmless } from '../../base/sanitize.ts'
 import { unreadable } from '../../cluster/probes/command.ts'
 import type { Use } from '../../cluster/state/types.ts'
-import type { Part } from './types.ts'
+import type { SpacePart } from './types.ts'
 
-type Pool = { use: Use; parts: Part[] }
+type Pool = { use: Use; parts: SpacePart[] }
 
 const parseThin = (pool: string, output: string): Pool => {
-  const parts: Part[] = []
+  const parts: SpacePart[] = []
   let use: Use | undefined
   for (const line of output.split('\n')) {
     const [name, inPool, size, percent] = line.trim().split('|')
@@ -22,7 +22,7 @@ const parseThin = (pool: string, output: string): Pool => {
 }
 
 const parseZfs = (pool: string, output: string): Pool => {
-  const parts: Part[] = []
+  const parts: SpacePart[] = []
   let use: Use | undefined
   for (const [, dataset, figures = ''] of output.matchAll(/^([^\t\n]+)\t([\d\t]+)$/gm)) {
     const [used = 0, avail = 0, data = 0, snapshots = 0, forVolume = 0, reserved = 0] = figures

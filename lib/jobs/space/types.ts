@@ -6,7 +6,7 @@ import type { PruneInput } from '../backups/prune-job.ts'
 import type { ApprovedGuest } from '../steps/guest-mark.ts'
 
 /** The arguments that name a disk. A node alone means its root disk. */
-export type Place = {
+export type DiskArgs = {
   vmid?: number | undefined
   mount?: string | undefined
   node?: string | undefined
@@ -31,7 +31,7 @@ export type Disk = {
   storages: Pick<StorageState, 'storage' | 'plugin' | 'content'>[]
 }
 
-export type Part = {
+export type SpacePart = {
   name: string
   size: number
   /** When something in it was last written. */
@@ -42,14 +42,14 @@ export type Part = {
 }
 
 /** The closed list of what Jarvis frees, each with what its step needs. */
-export type Removal =
+export type SpaceRemoval =
   | { kind: 'packages' | 'journals' | 'build-cache' }
   | { kind: 'logs' | 'open-logs' | 'growing-log' | 'images' | 'kernels'; ids: string[] }
   | { kind: 'trim'; guest: ApprovedGuest }
   | { kind: 'snapshot'; guest: ApprovedGuest; name: string }
   | { kind: 'backups'; prune: PruneInput; newestAt: number }
 
-export type Item = Removal & {
+export type SpaceItem = SpaceRemoval & {
   id: string
   title: string
   /** Undefined if nothing tells it beforehand. */
@@ -59,19 +59,19 @@ export type Item = Removal & {
   caution?: string | undefined
 }
 
-export type ShownItem = Pick<Item, 'id' | 'kind' | 'title' | 'size' | 'names' | 'caution'>
+export type ShownItem = Pick<SpaceItem, 'id' | 'kind' | 'title' | 'size' | 'names' | 'caution'>
 
 /** `ids`: only these items. `keepLast` takes the place of the retention of the storage. */
-export type Wanted = { ids?: readonly string[] | undefined; keepLast?: number | undefined }
+export type WantedSpace = { ids?: readonly string[] | undefined; keepLast?: number | undefined }
 
 /** `notes`: sentences on what was not counted. */
-export type Offer = { items: Item[]; notes: string[] }
+export type SpaceOffer = { items: SpaceItem[]; notes: string[] }
 
 export type SpaceLook = {
   label: string
   use: Use
   /** The largest first. */
-  parts: Part[]
+  parts: SpacePart[]
   /** The earlier look from which growth counts. */
   comparedAt?: number | undefined
   items: ShownItem[]

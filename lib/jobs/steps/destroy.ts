@@ -8,7 +8,7 @@ import { harmless } from '../../base/sanitize.ts'
 import { guestScript, nodeMachine, runOn } from '../../cluster/machine.ts'
 import { disksIn } from '../../cluster/proxmox/guest-disks.ts'
 import type { GuestRef, ShutdownOptions } from '../../cluster/proxmox/guests.ts'
-import { type Params, path } from '../../cluster/proxmox/path.ts'
+import { type ProxmoxParams, path } from '../../cluster/proxmox/path.ts'
 import { storageOf } from '../../cluster/proxmox/storage.ts'
 import { requireSuccess } from '../../cluster/proxmox/tasks/own-tasks.ts'
 import type { Write } from '../../cluster/proxmox/types.ts'
@@ -16,7 +16,7 @@ import type { Ssh } from '../../cluster/ssh/ssh.ts'
 import { type Claim, guard, listBackups, requireApproval, requireBackups } from './guard.ts'
 import { awaitIdle } from './guest-mark.ts'
 import { isRunning, powerTask, taskType } from './power.ts'
-import { isEmptyVm, lastingKeysIn, pathOf, readSettings, type Settings } from './settings.ts'
+import { type GuestSettings, isEmptyVm, lastingKeysIn, pathOf, readSettings } from './settings.ts'
 import { memoryOf } from './step.ts'
 import { runTask } from './task.ts'
 import type { JobSite, Step } from './types.ts'
@@ -65,7 +65,7 @@ export const overwrite = (
   site: JobSite,
   step: Step,
   claim: Claim,
-  { asRoot, params }: { asRoot: boolean; params: Params },
+  { asRoot, params }: { asRoot: boolean; params: ProxmoxParams },
 ): Promise<void> => {
   const { ref } = claim.guest
   const { node, kind, vmid } = ref
@@ -168,7 +168,7 @@ export const repeatRollback = async (
 }
 
 /** Proxmox rolls back one disk after the other, so ZFS may have refused only a later one. */
-export const whyNotStarted = (settings: Settings): string | undefined =>
+export const whyNotStarted = (settings: GuestSettings): string | undefined =>
   disksIn(settings).filter(({ storage, isCdrom }) => storage && !isCdrom).length > 1
     ? 'Some of its disks may be rolled back, so roll it back again before you start it.'
     : undefined

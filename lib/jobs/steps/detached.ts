@@ -73,7 +73,7 @@ export const causeIn = (log: string): string => {
 }
 
 /** `script` and `folder`: as in `detachedScript`. A `name` runs only once. */
-export type Run = { script: string; name: string; args: string[]; folder?: string }
+export type DetachedRun = { script: string; name: string; args: string[]; folder?: string }
 
 /** No `code`: it died, as in a reboot. */
 type Ended = { code: number | undefined; cause: string; plan: string }
@@ -83,7 +83,7 @@ export const follow = async (
   site: JobSite,
   step: Step,
   machine: Machine,
-  { script, name, args, folder = FOLDER }: Run,
+  { script, name, args, folder = FOLDER }: DetachedRun,
   onAnswer?: () => void,
 ): Promise<Ended> => {
   const { clock } = site
@@ -124,7 +124,7 @@ export const follow = async (
 
 const record = defineRecord<{ 'is confirmed': boolean }>()
 
-export type Failure = { text: string; isUnchanged: boolean }
+export type DetachedFailure = { text: string; isUnchanged: boolean }
 
 /**
  * Once per name, however often it is called. `prove` throws if it must not begin; it is called again
@@ -134,9 +134,9 @@ export const installOnce = async (
   site: JobSite,
   step: Step,
   machine: Machine,
-  run: Run,
+  run: DetachedRun,
   prove: () => Promise<void>,
-): Promise<Failure | undefined> => {
+): Promise<DetachedFailure | undefined> => {
   if (!record.get(step, 'is confirmed')) {
     await prove()
     record.set(step, 'is confirmed', false)

@@ -6,7 +6,7 @@ import { AppError } from '../../base/errors.ts'
 import { uidIn } from '../../base/ownership.ts'
 import type { GuestRef } from '../../cluster/proxmox/guests.ts'
 import type { TaskRow, Upid } from '../../cluster/proxmox/types.ts'
-import { lastingKeysIn, readSettings, type Settings } from './settings.ts'
+import { type GuestSettings, lastingKeysIn, readSettings } from './settings.ts'
 import type { JobSite } from './types.ts'
 
 export type GuestMark = {
@@ -65,7 +65,7 @@ export const awaitIdle = async (site: JobSite, ref: GuestRef): Promise<TaskRow[]
   throw new AppError('busy', `A task still works on ${ref.vmid}.`)
 }
 
-export type Seen = { mark: GuestMark; settings: Settings; tasks: TaskRow[] }
+export type Seen = { mark: GuestMark; settings: GuestSettings; tasks: TaskRow[] }
 
 /** The tasks come last, so that they include whatever has changed the rest. */
 export const seeGuest = async (site: JobSite, ref: GuestRef): Promise<Seen> => {
@@ -83,7 +83,7 @@ export const seeGuest = async (site: JobSite, ref: GuestRef): Promise<Seen> => {
   return { mark, settings, tasks }
 }
 
-export const hashesOf = (settings: Settings): GuestMark['settings'] =>
+export const hashesOf = (settings: GuestSettings): GuestMark['settings'] =>
   Object.fromEntries(lastingKeysIn(settings).map((key) => [key, hash(settings[key]!)]))
 
 /** The keys of the settings that have changed. `meta` counts only if one uid has replaced another. */

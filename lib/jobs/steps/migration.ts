@@ -14,14 +14,14 @@ import type {
 import type { GuestStatus, StorageRow } from '../../cluster/proxmox/types.ts'
 import { UPDATE_SNAPSHOT } from './destroy.ts'
 import { isThick, reserveOf } from './room.ts'
-import { bridgesIn, hostKeysIn, type Settings } from './settings.ts'
+import { bridgesIn, type GuestSettings, hostKeysIn } from './settings.ts'
 
 /** Bytes by the name of a storage. */
 export type Sizes = Record<string, number>
 
 type Api = Pick<Proxmox, 'guests' | 'nodes' | 'storages'>
 
-export type Place = {
+export type MigrationNode = {
   node: string
   /** Those that are active. */
   storages: (StorageRow & { isSparse: boolean })[]
@@ -31,9 +31,9 @@ export type Place = {
 
 export type Mover = MigrationConditions & {
   ref: GuestRef
-  from: Place
+  from: MigrationNode
   status: GuestStatus
-  settings: Settings
+  settings: GuestSettings
   /** It has `lxc.` lines, which can mount anything of its node. */
   hasRawLines: boolean
   /** Its newest snapshot is that of an update by Jarvis. */
@@ -44,7 +44,7 @@ export type Mover = MigrationConditions & {
   replicas: string[]
 }
 
-export const readPlace = async (proxmox: Api, node: string): Promise<Place> => {
+export const readPlace = async (proxmox: Api, node: string): Promise<MigrationNode> => {
   const [storages, configs, network, status] = await Promise.all([
     proxmox.nodes.storages(node),
     proxmox.storages(),
@@ -66,7 +66,7 @@ export const readPlace = async (proxmox: Api, node: string): Promise<Place> => {
 const conditionsOfContainer = async (
   proxmox: Api,
   ref: GuestRef,
-  settings: Settings,
+  settings: GuestSettings,
 ): Promise<MigrationConditions> => {
   const hasSnapshots = (await proxmox.guests.snapshots(ref)).length > 0
   const volumes = disksIn(settings)
@@ -83,7 +83,11 @@ const conditionsOfContainer = async (
   return { volumes, devices: [], barred: [], barredByHa: [] }
 }
 
-export const readMover = async (proxmox: Api, ref: GuestRef, from: Place): Promise<Mover> => {
+export const readMover = async (
+  proxmox: Api,
+  ref: GuestRef,
+  from: MigrationNode,
+): Promise<Mover> => {
   const status = await proxmox.guests.status(ref)
   const { all: settings, rawHash } = await proxmox.guests.config(ref)
   const seen = {
@@ -123,7 +127,8 @@ export const readMover = async (proxmox: Api, ref: GuestRef, from: Place): Promi
 }
 
 const storageName = (volid: string): string => /^([A-Za-z][\w.-]*):/.exec(volid)?.[1] ?? ''
-const storageIn = ({ storages }: Place, name: string) => storages.find((s) => s.storage === name)
+const storageIn = ({ storages }: MigrationNode, name: string) =>
+  storages.find((s) => s.storage === name)
 const isRunning = ({ status }: Mover): boolean => status.status === 'running'
 
 const isLive = (mover: Mover): boolean => mover.ref.kind === 'qemu' && isRunning(mover)
@@ -169,8 +174,8 @@ const whyVolumeStays = (mover: Mover, volume: GuestVolume, to: string): string |
   return `it has a snapshot on ${storage.storage}${remedy}`
 }
 
-export type Route = {
-  to: Place
+export type MigrationRoute = {
+  to: MigrationNode
   /** All local disks go there. Default: the storages of the same names. */
   storage?: string | undefined
   /** What the guest freed there when it left. It gets that back without a reserve. */
@@ -178,7 +183,7 @@ export type Route = {
 }
 
 /** Proxmox does not tell what a thin disk holds: at most its size, and at most what its storage holds. */
-const sizesOn = (mover: Mover, { to, storage: instead }: Route): Sizes => {
+const sizesOn = (mover: Mover, { to, storage: instead }: MigrationRoute): Sizes => {
   const sizes: Sizes = {}
   for (const source of mover.from.storages) {
     const volumes = mover.volumes.filter(
@@ -196,12 +201,12 @@ const sizesOn = (mover: Mover, { to, storage: instead }: Route): Sizes => {
 }
 
 /** The storages of its disks that the node lacks. */
-export const storagesMissing = ({ settings, volumes }: Mover, to: Place): string[] => {
+export const storagesMissing = ({ settings, volumes }: Mover, to: MigrationNode): string[] => {
   const all = [...disksIn(settings).map(({ volume }) => volume), ...volumes.map((v) => v.volid)]
   return [...new Set(all.map(storageName))].filter((name) => name && !storageIn(to, name))
 }
 
-const whyNoRoom = (mover: Mover, route: Route): string | undefined => {
+const whyNoRoom = (mover: Mover, route: MigrationRoute): string | undefined => {
   const { to, freed } = route
   for (const [name, estimate] of Object.entries(sizesOn(mover, route))) {
     const storage = storageIn(to, name)!
@@ -220,7 +225,7 @@ const withoutSnapshots = (mover: Mover): Mover => ({
 })
 
 /** Why Proxmox would refuse the migration, or it would do harm. The reason continues a sentence. */
-export const whyNoMigration = (mover: Mover, route: Route): string | undefined => {
+export const whyNoMigration = (mover: Mover, route: MigrationRoute): string | undefined => {
   const { to } = route
   const { status, devices, volumes, settings } = mover
   if (status.lock) return `it is locked (${harmless(status.lock, 20)})`
@@ -242,7 +247,7 @@ export const whyNoMigration = (mover: Mover, route: Route): string | undefined =
 }
 
 /** Why the guest may fail on that node, although Proxmox would move it. Only a person may risk that. */
-export const whyTied = (mover: Mover, to: Place): string | undefined => {
+export const whyTied = (mover: Mover, to: MigrationNode): string | undefined => {
   const { settings, hasRawLines, from } = mover
   if (isOffTarget(mover, to.node)) return describeTargets(mover)
   if (hasRawLines) return 'its lxc settings may depend on its node'
@@ -255,7 +260,7 @@ export const whyTied = (mover: Mover, to: Place): string | undefined => {
 }
 
 /** Takes the room of the guest from the place, for the plan of the next guest. */
-export const occupy = (mover: Mover, to: Place): void => {
+export const occupy = (mover: Mover, to: MigrationNode): void => {
   for (const [name, size] of Object.entries(sizesOn(mover, { to }))) {
     const storage = storageIn(to, name)!
     storage.avail = (storage.avail ?? 0) - size

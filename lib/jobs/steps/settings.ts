@@ -7,10 +7,10 @@ import { path } from '../../cluster/proxmox/path.ts'
 import type { Vmid } from '../../cluster/proxmox/types.ts'
 import type { JobSite } from './types.ts'
 
-export type Settings = Record<string, string>
+export type GuestSettings = Record<string, string>
 
 /** `GET config` has the raw lines as a list of pairs. */
-export const settingsOf = ({ lxc, ...rest }: Record<string, unknown>): Settings =>
+export const settingsOf = ({ lxc, ...rest }: Record<string, unknown>): GuestSettings =>
   Object.fromEntries(
     [...Object.entries(rest), ...(Array.isArray(lxc) ? lxc : [])].map(([k, v]) => [k, String(v)]),
   )
@@ -18,25 +18,25 @@ export const settingsOf = ({ lxc, ...rest }: Record<string, unknown>): Settings 
 export const pathOf = ({ node, kind, vmid }: GuestRef): string =>
   path`/nodes/${node}/${kind}/${vmid}`
 
-export const readSettings = async ({ proxmox }: JobSite, ref: GuestRef): Promise<Settings> =>
+export const readSettings = async ({ proxmox }: JobSite, ref: GuestRef): Promise<GuestSettings> =>
   settingsOf(await proxmox.get(`${pathOf(ref)}/config`))
 
 /** Proxmox writes these by itself, with any write of a configuration, a snapshot or a backup. */
 const PASSING = ['digest', 'lock', 'meta', 'parent']
 
 /** The keys that say how a guest is set up. */
-export const lastingKeysIn = (settings: Settings): string[] =>
+export const lastingKeysIn = (settings: GuestSettings): string[] =>
   Object.keys(settings).filter((key) => !PASSING.includes(key))
 
 /** All that a failed restore leaves of a VM (qemu-server, `restore_vma_archive`). */
-export const isEmptyVm = ({ kind }: GuestRef, settings: Settings): boolean =>
+export const isEmptyVm = ({ kind }: GuestRef, settings: GuestSettings): boolean =>
   kind === 'qemu' &&
   !settings.lock &&
   settings.memory === '128' &&
   lastingKeysIn(settings).length === 1
 
 /** Devices and programs of the node. Only root may restore or remove them. */
-export const hostKeysIn = (settings: Settings): string[] =>
+export const hostKeysIn = (settings: GuestSettings): string[] =>
   Object.keys(settings).filter((key) =>
     /^(?:usb|serial)\d+$/.test(key)
       ? !/^(?:host=)?spice\b|^socket$/.test(settings[key]!)
@@ -46,25 +46,25 @@ export const hostKeysIn = (settings: Settings): string[] =>
 /** Raw lines that give a container no mount, device or network. */
 export const HARMLESS_RAW = ['lxc.idmap', 'lxc.apparmor.profile', 'lxc.cap.drop']
 
-export const rawKeysIn = (settings: Settings): string[] =>
+export const rawKeysIn = (settings: GuestSettings): string[] =>
   Object.keys(settings).filter((key) => key.startsWith('lxc.'))
 
 /** Disks that Proxmox has not made for this guest: those of the node or of the original, and CDs. */
-export const foreignDisksIn = (settings: Settings, vmid: Vmid): string[] =>
+export const foreignDisksIn = (settings: GuestSettings, vmid: Vmid): string[] =>
   disksIn(settings)
     .filter(({ volume, storage }) =>
       storage ? !new RegExp(`[:/](?:vm|subvol)-${vmid}-[^/]*$`).test(volume) : volume !== 'none',
     )
     .map(({ key }) => key)
 
-const cardsIn = (settings: Settings) =>
+const cardsIn = (settings: GuestSettings) =>
   Object.entries(settings).filter(([key]) => /^net\d+$/.test(key))
 
-export const bridgesIn = (settings: Settings): string[] =>
+export const bridgesIn = (settings: GuestSettings): string[] =>
   cardsIn(settings).flatMap(([, card]) => /(?:^|,)bridge=([^,]+)/.exec(card)?.[1] ?? [])
 
 /** The cards that are connected, with the values that disconnect them. */
-export const disconnecting = (settings: Settings): Settings =>
+export const disconnecting = (settings: GuestSettings): GuestSettings =>
   Object.fromEntries(
     cardsIn(settings)
       .filter(([, card]) => !card.split(',').includes('link_down=1'))
@@ -72,7 +72,7 @@ export const disconnecting = (settings: Settings): Settings =>
   )
 
 /** Why only root can restore it; undefined if a token can. */
-export const whyRoot = (settings: Settings, kind: GuestKind): string | undefined => {
+export const whyRoot = (settings: GuestSettings, kind: GuestKind): string | undefined => {
   if (kind === 'lxc' && settings.unprivileged !== '1') return 'it is a privileged container'
   const disks = kind === 'qemu' ? disksIn(settings).filter(({ volume }) => volume[0] === '/') : []
   const [key] = [...hostKeysIn(settings), ...rawKeysIn(settings), ...disks.map((d) => d.key)]

@@ -7,7 +7,7 @@ import {
   finishOrCancel,
   requireSuccess,
 } from '../../cluster/proxmox/tasks/own-tasks.ts'
-import type { Outcome, Upid, Vmid, Write } from '../../cluster/proxmox/types.ts'
+import type { Upid, Vmid, Write, WriteOutcome } from '../../cluster/proxmox/types.ts'
 import { memoryOf } from './step.ts'
 import type { JobSite, Step } from './types.ts'
 
@@ -64,7 +64,7 @@ export const runTask = async (
   const findLate = async () => (await findNew()) ?? sleep(clock, LATE_MS, signal).then(findNew)
 
   /** A command over SSH tells no task, and ends only with it. */
-  const start = async (): Promise<Upid | Outcome> => {
+  const start = async (): Promise<Upid | WriteOutcome> => {
     await prove?.()
     signal.throwIfAborted()
     memory.set({ before })

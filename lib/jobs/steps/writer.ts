@@ -3,12 +3,16 @@ import { hours } from '../../base/clock.ts'
 import type { TokenRole } from '../../base/config/connections.ts'
 import { errorText, toAppError } from '../../base/errors.ts'
 import { guestScript, nodeMachine, runOn } from '../../cluster/machine.ts'
-import type { Params } from '../../cluster/proxmox/path.ts'
-import type { Outcome, Write } from '../../cluster/proxmox/types.ts'
+import type { ProxmoxParams } from '../../cluster/proxmox/path.ts'
+import type { Write, WriteOutcome } from '../../cluster/proxmox/types.ts'
 import type { JobSite } from './types.ts'
 
 const VERBS = { POST: 'create', PUT: 'set', DELETE: 'delete' }
-export type Writer = (method: keyof typeof VERBS, path: string, params?: Params) => Promise<Write>
+export type Writer = (
+  method: keyof typeof VERBS,
+  path: string,
+  params?: ProxmoxParams,
+) => Promise<Write>
 
 /** In a session of its own, so that its task outlives the connection. */
 const PVESH = guestScript(
@@ -18,7 +22,7 @@ setsid -w pvesh "$@" >"$out" 2>&1 </dev/null; code=$?
 tail -n 3 "$out"; rm -f "$out"; exit $code`,
 )
 
-const optionsOf = (params: Params): string[] =>
+const optionsOf = (params: ProxmoxParams): string[] =>
   Object.entries(params).flatMap(([key, value]) =>
     value === undefined ? [] : [`--${key}`, String(typeof value === 'boolean' ? +value : value)],
   )
@@ -29,7 +33,7 @@ export const writeOnNode = async (
   node: string,
   script: string,
   args: readonly string[],
-): Promise<Outcome> => {
+): Promise<WriteOutcome> => {
   try {
     const call = { script, args, timeoutMs: hours(24) }
     const { code, stdout, stderr } = await runOn(ssh, nodeMachine(node), call)

@@ -4,7 +4,7 @@ import { AppError, toAppError } from '../../base/errors.ts'
 import { disksIn } from '../../cluster/proxmox/guest-disks.ts'
 import type { GuestRef } from '../../cluster/proxmox/guests.ts'
 import type { ApprovedGuest } from './guest-mark.ts'
-import { readSettings, type Settings } from './settings.ts'
+import { type GuestSettings, readSettings } from './settings.ts'
 import type { JobSite } from './types.ts'
 import { readZfs, type Zfs, type ZfsSnapshot } from './zfs.ts'
 import {
@@ -21,7 +21,7 @@ import {
 const READ_MS = minutes(3)
 
 /** A restore over a VM leaves the disks that backups leave out, and its unused ones. */
-export const replacedByRestore = ({ kind }: GuestRef, settings: Settings): Settings => {
+export const replacedByRestore = ({ kind }: GuestRef, settings: GuestSettings): GuestSettings => {
   if (kind === 'lxc') return settings
   const saved = disksIn(settings).filter(({ isBackedUp }) => isBackedUp)
   return Object.fromEntries(saved.map(({ key, volume }) => [key, volume]))

@@ -3,12 +3,12 @@ import { minutes } from '../../base/clock.ts'
 import { errorText, toAppError } from '../../base/errors.ts'
 import type { GuestRef } from '../../cluster/proxmox/guests.ts'
 import { finishOrCancel, requireSuccess } from '../../cluster/proxmox/tasks/own-tasks.ts'
-import type { Outcome, Write } from '../../cluster/proxmox/types.ts'
+import type { Write, WriteOutcome } from '../../cluster/proxmox/types.ts'
 import { mayPass, patiently } from '../patience.ts'
 import { deleteZfsSnapshots, repeatRollback, whyNotStarted } from './destroy.ts'
 import type { ApprovedGuest } from './guest-mark.ts'
 import { leaveRunning } from './power.ts'
-import type { Settings } from './settings.ts'
+import type { GuestSettings } from './settings.ts'
 import type { JobSite } from './types.ts'
 import { findInTheWay } from './zfs-guard.ts'
 
@@ -20,7 +20,7 @@ type Begun = {
   guest: ApprovedGuest
   name: string
   runs: boolean
-  settings: Settings
+  settings: GuestSettings
   first: Write
   begin(): Promise<Write>
 }
@@ -30,7 +30,7 @@ export const finishOnZfs = async (
   site: JobSite,
   { guest, name, runs, settings, first, begin }: Begun,
   { stopped, closing }: { stopped: AbortSignal; closing: AbortSignal },
-): Promise<Outcome> => {
+): Promise<WriteOutcome> => {
   const { proxmox, clock } = site
   const { ref } = guest
   const signal = AbortSignal.any([stopped, closing])

@@ -7,7 +7,7 @@ import { END } from '../../cluster/probes/command.ts'
 import type { Proxmox } from '../../cluster/proxmox/client.ts'
 import { disksIn } from '../../cluster/proxmox/guest-disks.ts'
 import type { Ssh } from '../../cluster/ssh/ssh.ts'
-import type { Settings } from './settings.ts'
+import type { GuestSettings } from './settings.ts'
 
 /** A snapshot, or a bookmark, which is what a replication keeps of one. */
 export type ZfsSnapshot = {
@@ -96,7 +96,7 @@ export const parseZfs = (output: string): ZfsVolume[] => {
 }
 
 /** The volume of a linked clone is named `base-100-disk-0/vm-101-disk-0`. */
-const datasetsIn = async ({ proxmox }: ZfsAccess, settings: Settings): Promise<string[]> => {
+const datasetsIn = async ({ proxmox }: ZfsAccess, settings: GuestSettings): Promise<string[]> => {
   const configs = await proxmox.storages()
   const unused = Object.entries(settings).filter(([key]) => /^unused\d+$/.test(key))
   const volids = [...disksIn(settings).map(({ volume }) => volume), ...unused.map(([, id]) => id)]
@@ -110,7 +110,7 @@ const datasetsIn = async ({ proxmox }: ZfsAccess, settings: Settings): Promise<s
 export const readZfs = async (
   access: ZfsAccess,
   node: string,
-  settings: Settings,
+  settings: GuestSettings,
   timeoutMs = CARD_MS,
 ): Promise<Zfs> => {
   const datasets = await datasetsIn(access, settings)

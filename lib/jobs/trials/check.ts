@@ -1,7 +1,7 @@
 /** Tells the judge what a trial has found, and what it is meant to cure. */
 
 import { seconds } from '../../base/clock.ts'
-import type { Cure } from '../judge/cure.ts'
+import type { Goal } from '../judge/cure.ts'
 import { type Health, leaveOut, NOTHING, readChecks, readHealth } from '../judge/health.ts'
 import { awaitVerdict, chooseHold, PROVES_MS, type Verdict } from '../judge/verdict.ts'
 import { recall } from '../steps/step.ts'
@@ -33,7 +33,7 @@ export const readFound = async (
 /** A plain start gets this long, because the outage goes on meanwhile. */
 const PLAIN_START_MS = seconds(20)
 
-export const worksUnchanged = async (run: TrialRun, cure: Cure): Promise<boolean> => {
+export const worksUnchanged = async (run: TrialRun, cure: Goal): Promise<boolean> => {
   const { site, step, guest } = run
   await startFallen(run, cure.services)
   const until = site.clock.monotonic() + (cure.wasDown ? PLAIN_START_MS : 0)
@@ -44,7 +44,7 @@ export const worksUnchanged = async (run: TrialRun, cure: Cure): Promise<boolean
 export const judgeTrial = async (
   run: TrialRun,
   input: TrialInput,
-  expected: Cure,
+  expected: Goal,
 ): Promise<Verdict> => {
   const { site, step, guest } = run
   const { starts } = input

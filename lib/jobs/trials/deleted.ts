@@ -4,13 +4,13 @@ import { minutes } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
 import { someOf } from '../../base/format.ts'
 import { findByService } from '../../cluster/applications/find.ts'
-import type { Owner } from '../../cluster/inside/types.ts'
+import type { ServiceOwner } from '../../cluster/inside/types.ts'
 import { machineKey } from '../../cluster/machine.ts'
 import { follow, newRunName } from '../steps/detached.ts'
 import { once } from '../steps/step.ts'
 import { CREATE_DELETED, INSPECT_DELETED } from '../versions/image/deleted-script.ts'
 import { refuse, runScript } from './run.ts'
-import type { Start, TrialKind, TrialRequest } from './types.ts'
+import type { ServiceStart, TrialKind, TrialRequest } from './types.ts'
 
 const OBSTACLES: Record<string, string> = {
   exists: 'exists again',
@@ -24,7 +24,7 @@ const OBSTACLES: Record<string, string> = {
 const TOGETHER_MS = minutes(10)
 
 /** What went long before `service` was removed on purpose. An application lists its databases last, and they must come up first. */
-const listDeleted = ({ site, guest }: TrialRequest, service: Owner): string[] => {
+const listDeleted = ({ site, guest }: TrialRequest, service: ServiceOwner): string[] => {
   if (service.kind !== 'container')
     throw refuse(
       'no-container',
@@ -66,7 +66,7 @@ export const deletedKind: TrialKind<string> = {
       button: 'Create',
       summary: `Jarvis creates ${someOf(names)} with the image, volumes, networks and settings that last worked. Any data outside volumes and mounted folders was lost with the deletion, and does not come back. The volumes have passed a rough comparison with their last daily record, which does not show the loss of single files or of newer data.`,
       calls: names.map((name) => `create ${name}`),
-      starts: names.map((name): Start => ({ kind: 'container', name, how: 'none' })),
+      starts: names.map((name): ServiceStart => ({ kind: 'container', name, how: 'none' })),
       goes: 'If a newer version has migrated the data, the former version may not be able to read it. Jarvis takes no snapshot first',
     }
   },

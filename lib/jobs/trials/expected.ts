@@ -1,13 +1,13 @@
 /** Decides, before a change, which services are started and what must work afterwards. */
 import { minutes } from '../../base/clock.ts'
-import type { Owner } from '../../cluster/inside/types.ts'
+import type { ServiceOwner } from '../../cluster/inside/types.ts'
 import { machineKey } from '../../cluster/machine.ts'
-import { type Cure, hasFailedIn, planCure } from '../judge/cure.ts'
+import { type Goal, hasFailedIn, planGoal } from '../judge/cure.ts'
 import { canJudge } from '../judge/health.ts'
 import { listServicesOf } from './edits/access.ts'
 import { refuse } from './run.ts'
 import { readRuns } from './services.ts'
-import type { Start, TrialRequest } from './types.ts'
+import type { ServiceStart, TrialRequest } from './types.ts'
 
 /** Two services that fall together may be seen by different looks. */
 const TOGETHER_MS = minutes(6)
@@ -19,10 +19,10 @@ const reachesAll = (request: TrialRequest): boolean =>
   request.changes.some(({ kind, services }) => kind === 'packages' || !services?.length)
 
 /** Lists what has fallen together with the services. */
-const listFallen = (request: TrialRequest, known: readonly Owner[]): Owner[] => {
+const listFallen = (request: TrialRequest, known: readonly ServiceOwner[]): ServiceOwner[] => {
   const inside = request.site.insideOf(machineKey(request.guest.ref))
   if (!inside?.servers || !reachesAll(request)) return []
-  const isKnown = ({ name }: Owner): boolean => known.some((one) => one.name === name)
+  const isKnown = ({ name }: ServiceOwner): boolean => known.some((one) => one.name === name)
   const times = inside.servers.filter(isKnown).flatMap(({ goneAt }) => goneAt ?? [])
   return inside.servers
     .filter((one) => !isKnown(one) && hasFailedIn(inside, one))
@@ -33,12 +33,12 @@ const listFallen = (request: TrialRequest, known: readonly Owner[]): Owner[] => 
 /** `blaming`: the failed checks of the outages that blame the change or the service. */
 export const planStarts = async (
   request: TrialRequest,
-  ofKinds: readonly Start[],
+  ofKinds: readonly ServiceStart[],
   blaming: readonly string[],
-): Promise<{ starts: Start[]; expected: Cure }> => {
+): Promise<{ starts: ServiceStart[]; expected: Goal }> => {
   const { site, guest, service, restart } = request
   const how = request.script ? 'none' : 'restart'
-  const wanted: Start[] = service ? [...ofKinds, { ...service, how }] : [...ofKinds]
+  const wanted: ServiceStart[] = service ? [...ofKinds, { ...service, how }] : [...ofKinds]
   const owners = [...new Map(wanted.map(({ kind, name }) => [name, { kind, name }])).values()]
   const runs = await readRuns(request, owners)
   const areAllOff = runs.every(({ is }) => is === 'off')
@@ -55,7 +55,7 @@ export const planStarts = async (
     .map(({ check }) => check.name)
   // The node itself has no service to cure, and its applications only have to keep working.
   const isOfNode = guest.ref.kind === 'node' && judged.length === 0
-  const expected = planCure(site, guest.ref, {
+  const expected = planGoal(site, guest.ref, {
     services: judged,
     meant: service && [service],
     failing: judged.length > 0 || isOfNode ? blaming : [...blaming, ...ofGuest],

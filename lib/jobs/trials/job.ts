@@ -30,9 +30,9 @@ import {
   CHECK,
   KEEP,
   RETURN,
-  type ReadBack,
   START,
   type TrialInput,
+  type TrialReadBack,
   type TrialRun,
 } from './types.ts'
 import { recallDoubtfulData, requireUsableData } from './versions/data.ts'
@@ -86,7 +86,7 @@ const requireSameGuest = async ({ site, guest, step }: TrialRun): Promise<void> 
 const readBack = async (
   run: TrialRun,
   { parts }: TrialInput,
-  options: ReadBack,
+  options: TrialReadBack,
 ): Promise<string[]> => {
   const lost: string[] = []
   for (const { kind, part } of parts)

@@ -11,7 +11,7 @@ import type { Jobs } from '../jobs.ts'
 import { recall } from '../steps/step.ts'
 import { refuse } from './run.ts'
 import { findScript, record } from './script/record.ts'
-import { CHANGE, type FileWrite, type Place, RETURN, type TrialInput } from './types.ts'
+import { CHANGE, type FileWrite, RETURN, type TrialInput, type TrialPlace } from './types.ts'
 
 type History = Pick<Jobs, 'find' | 'list' | 'saved'>
 type SiteOf = (id: SiteId) => { changes: { versions: VersionStore } } | undefined
@@ -24,7 +24,7 @@ const UNDOABLE = ['files', 'edits', 'permissions', 'versions', 'reload', 'script
 export const locateFolder = (job: number, { at, keptIn = KEPT_IN }: TrialInput): string =>
   `${keptIn}/${new Date(at).toISOString().slice(0, 19).replaceAll(':', '')}-job-${job}`
 
-export const findTrial = (jobs: History, { site, guest }: Place, id: number): Job => {
+export const findTrial = (jobs: History, { site, guest }: TrialPlace, id: number): Job => {
   const job = jobs.find(id)
   if (job?.kind === KIND && job.target === keyIn(site.id, machineKey(guest.ref))) return job
   throw new AppError('not-found', `Job ${id} is no revert or edit ${describePlace(guest)}.`)

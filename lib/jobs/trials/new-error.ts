@@ -5,15 +5,15 @@ import { machineKey } from '../../cluster/machine.ts'
 import { findError, type ServiceError } from '../../incidents/diagnosis/errors/decisive-line.ts'
 import { examinedIn } from '../../incidents/diagnosis/evidence/target.ts'
 import type { Jobs } from '../jobs.ts'
-import type { Cure } from '../judge/cure.ts'
+import type { Goal } from '../judge/cure.ts'
 import { once } from '../steps/step.ts'
-import { CHECK, type Place, type TrialRun } from './types.ts'
+import { CHECK, type TrialPlace, type TrialRun } from './types.ts'
 
 const NAME = 'new error'
 
 const listErrors = (
-  { site, guest }: Place,
-  { services }: Pick<Cure, 'services'>,
+  { site, guest }: TrialPlace,
+  { services }: Pick<Goal, 'services'>,
   since: number,
 ): ServiceError[] => {
   const inside = site.insideOf(machineKey(guest.ref))
@@ -26,7 +26,11 @@ const listErrors = (
 }
 
 /** Returns ids for the words of the errors, because a log may repeat a password. Numbers differ from run to run. */
-export const identifyErrors = (run: Place, cure: Pick<Cure, 'services'>, since = 0): string[] => {
+export const identifyErrors = (
+  run: TrialPlace,
+  cure: Pick<Goal, 'services'>,
+  since = 0,
+): string[] => {
   const text = listErrors(run, cure, since)
     .flatMap(({ lines, around = [] }) => lines.concat(around))
     .join(' ')
@@ -41,7 +45,7 @@ const LOOKS_MS = seconds(15)
 /** Looks until a look since that time (ms) has read the log of a service, or gives up. */
 export const awaitLogs = async (
   { site, step, guest }: TrialRun,
-  { services }: Pick<Cure, 'services'>,
+  { services }: Pick<Goal, 'services'>,
   since = 0,
 ): Promise<void> => {
   const key = machineKey(guest.ref)
@@ -58,7 +62,7 @@ export const awaitLogs = async (
 }
 
 /** `since`: when the change was made (ms). */
-export const keepNewError = (run: TrialRun, cure: Cure, since: number): Promise<string[]> =>
+export const keepNewError = (run: TrialRun, cure: Goal, since: number): Promise<string[]> =>
   once(run.step, NAME, async () => {
     await run.site.lookAgain(machineKey(run.guest.ref))
     await awaitLogs(run, cure, since)

@@ -1,17 +1,17 @@
 /** Tells the changes that a job of Jarvis has made from those that somebody made by hand. */
 import { minutes, seconds } from '../../base/clock.ts'
 import type { Job } from '../../base/job.ts'
-import type { Change, Span } from '../../cluster/changes/types.ts'
+import type { Change, TimeSpan } from '../../cluster/changes/types.ts'
 import { CHANGE, RETURN, type TrialInput } from './types.ts'
 
-export type Origin = { is: 'edit' | 'revert' | 'undo'; job: number }
+export type TrialOrigin = { is: 'edit' | 'revert' | 'undo'; job: number }
 
 /** Guests report the times of files and packages in whole seconds. */
 const ROUNDING_MS = seconds(1)
 /** A change without a time of its own is seen by the look at the end of the job. */
 const SEEN_WITHIN_MS = minutes(3)
 
-const isDuring = ({ earliest, latest }: Span, job: Job, name: string): boolean => {
+const isDuring = ({ earliest, latest }: TimeSpan, job: Job, name: string): boolean => {
   const { startedAt, endedAt } = job.steps.find((step) => step.name === name) ?? {}
   if (!startedAt || !endedAt) return false
   return (
@@ -21,11 +21,11 @@ const isDuring = ({ earliest, latest }: Span, job: Job, name: string): boolean =
   )
 }
 
-const isOfUndo = (span: Span, job: Job): boolean =>
+const isOfUndo = (span: TimeSpan, job: Job): boolean =>
   job.state === 'failed' && job.code !== 'unsure' && isDuring(span, job, RETURN)
 
 /** `jobs` are those of the kind `change-revert` in the guest of the change, the newest first. */
-export const findOrigin = (change: Change, jobs: readonly Job[]): Origin | undefined => {
+export const findOrigin = (change: Change, jobs: readonly Job[]): TrialOrigin | undefined => {
   if (change.kind === 'configuration') return undefined
   for (const job of jobs) {
     if (isOfUndo(change, job)) return { is: 'undo', job: job.id }
@@ -38,7 +38,7 @@ export const findOrigin = (change: Change, jobs: readonly Job[]): Origin | undef
 }
 
 /** An edit of a service that worked is the owner's change, although Jarvis has written it. */
-export const isOwnRepair = (span: Span, jobs: readonly Job[]): boolean =>
+export const isOwnRepair = (span: TimeSpan, jobs: readonly Job[]): boolean =>
   jobs.some(
     (job) =>
       (job.input as TrialInput).hasIncident && (isDuring(span, job, CHANGE) || isOfUndo(span, job)),

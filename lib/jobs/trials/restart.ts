@@ -1,7 +1,7 @@
 /** The kind that changes nothing, so that the job only restarts and judges an application. */
 import { judgeService } from '../../cluster/applications/state.ts'
 import { machineKey } from '../../cluster/machine.ts'
-import type { Start, TrialKind } from './types.ts'
+import type { ServiceStart, TrialKind } from './types.ts'
 
 export const restartKind: TrialKind<string> = {
   plan: async ({ restart }) =>
@@ -11,7 +11,9 @@ export const restartKind: TrialKind<string> = {
       summary: '',
       calls: restart.services.toReversed().map(({ name }) => `restart ${name}`),
       // An application lists its databases last, and they must come up first.
-      starts: restart.services.toReversed().map((one): Start => ({ ...one, how: 'restart' })),
+      starts: restart.services
+        .toReversed()
+        .map((one): ServiceStart => ({ ...one, how: 'restart' })),
     },
   // Pages show the last look, which would call a started application stopped until the verdict.
   async readBack({ site, guest }, _id, { restarted }) {

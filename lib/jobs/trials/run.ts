@@ -4,7 +4,7 @@ import { AppError } from '../../base/errors.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { describePlace, hasEnded, runOn } from '../../cluster/machine.ts'
 import type { Step } from '../steps/types.ts'
-import type { InGuest, MarkedGuest, Place } from './types.ts'
+import type { InGuest, MarkedGuest, TrialPlace } from './types.ts'
 
 const REFUSALS = {
   changed: '{subject} is no longer as the confirmation showed it.',
@@ -88,7 +88,7 @@ export const throwIfRefused = (output: string): void => {
   if (rule) throw refuseFor(rule as Refusal, subject)
 }
 
-type Caller = Place & { step?: Step; timeoutMs?: number }
+type Caller = TrialPlace & { step?: Step; timeoutMs?: number }
 
 /** Returns the output. Throws `conflict` if the script refuses, and `unreachable` unless it prints `end`. */
 export const runScript = async (

@@ -3,13 +3,13 @@
 import { PREFIX } from '../../cluster/inside/compose.ts'
 import { LOCATE_STACK, RUN_COMPOSE } from '../../cluster/inside/portainer.ts'
 import { HAS_OPENRC } from '../../cluster/inside/script.ts'
-import type { Owner } from '../../cluster/inside/types.ts'
+import type { ServiceOwner } from '../../cluster/inside/types.ts'
 import { guestScript, machineKey } from '../../cluster/machine.ts'
 import { hasFailedIn } from '../judge/cure.ts'
 import { badMountsIn, look } from '../judge/health.ts'
 import { startSupervised } from './home-assistant/supervisor.ts'
 import { PRELUDE, runScript } from './run.ts'
-import type { InGuest, Place, Start, TrialRun } from './types.ts'
+import type { InGuest, ServiceStart, TrialPlace, TrialRun } from './types.ts'
 
 /** Takes `KIND:NAME`, and prints each with its condition. `docker stop` ends with 137 or 143. */
 const STATES = guestScript(
@@ -136,16 +136,19 @@ echo end`,
 )
 
 /** `looping`: it has crashed, and waits for its next start. */
-type ServiceRun = Owner & { is: 'running' | 'starting' | 'looping' | 'failed' | 'off' }
+type ServiceRun = ServiceOwner & { is: 'running' | 'starting' | 'looping' | 'failed' | 'off' }
 
-export const toWord = ({ kind, name }: Owner): string => `${kind}:${name}`
+export const toWord = ({ kind, name }: ServiceOwner): string => `${kind}:${name}`
 
-export const toOwner = (name: string): Owner => ({
+export const toOwner = (name: string): ServiceOwner => ({
   kind: name.endsWith('.service') ? 'unit' : 'container',
   name,
 })
 
-export const readRuns = async (at: Place, owners: readonly Owner[]): Promise<ServiceRun[]> => {
+export const readRuns = async (
+  at: TrialPlace,
+  owners: readonly ServiceOwner[],
+): Promise<ServiceRun[]> => {
   const output = await runScript(at, STATES, owners.map(toWord))
   const rows = [...output.matchAll(/^(\S+) (running|starting|looping|failed|off)$/gm)]
   return owners.map((owner) => {
@@ -164,17 +167,17 @@ export const listComposeFiles = ({ site, guest }: InGuest, name: string): string
   return paths.slice(0, Math.max(0, end)).filter((path) => /\.ya?ml$/.test(path))
 }
 
-const restart = async (run: TrialRun, services: readonly Owner[]): Promise<void> => {
+const restart = async (run: TrialRun, services: readonly ServiceOwner[]): Promise<void> => {
   if (services.length > 0) await runScript(run, RESTART, [...new Set(services.map(toWord))])
 }
 
-export const reverseStarts = (starts: readonly Start[]): Start[] =>
+export const reverseStarts = (starts: readonly ServiceStart[]): ServiceStart[] =>
   starts.map(({ kind, name, how, adds, override }) => ({ kind, name, how, override, drops: adds }))
 
 /** Returns the containers that their Compose files no longer define, and the new containers that must keep running. */
 export const startServices = async (
   run: TrialRun,
-  starts: readonly Start[],
+  starts: readonly ServiceStart[],
 ): Promise<{ orphans: string[]; added: string[] }> => {
   const orphans: string[] = []
   const added = new Set<string>()
@@ -200,7 +203,10 @@ export const startServices = async (
 }
 
 /** Starts those of the services that have failed. Below a missing mount, a start could write to the wrong disk. */
-export const startFallen = async (run: TrialRun, services: readonly Owner[]): Promise<void> => {
+export const startFallen = async (
+  run: TrialRun,
+  services: readonly ServiceOwner[],
+): Promise<void> => {
   const inside = services.length > 0 && (await look(run.site, run.step, run.guest.ref))
   if (!inside || badMountsIn(inside).length > 0) return
   const fallen = services.filter((one) => hasFailedIn(inside, one)).reverse()

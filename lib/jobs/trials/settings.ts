@@ -13,7 +13,7 @@ import { refuse, requireGuest } from './run.ts'
 import { CANNOT_UNDO, type TrialKind, type TrialRun } from './types.ts'
 
 /** The guest gets the `after` of each setting. `asRoot`: no token may write them, so SSH does. */
-export type SettingsPart = {
+export type TrialSettings = {
   settings: SettingChange[]
   asRoot: boolean
   power: 'start' | 'reboot' | 'reboot-if-pending' | undefined
@@ -22,7 +22,7 @@ export type SettingsPart = {
 export const invert = (settings: readonly SettingChange[]): SettingChange[] =>
   settings.map(({ key, before, after }) => ({ key, before: after, after: before }))
 
-const write = async (run: TrialRun, { settings, asRoot }: SettingsPart): Promise<void> => {
+const write = async (run: TrialRun, { settings, asRoot }: TrialSettings): Promise<void> => {
   const { site } = run
   const guest = requireGuest(run)
   const config = await site.proxmox.guests.config(guest.ref)
@@ -40,13 +40,13 @@ const write = async (run: TrialRun, { settings, asRoot }: SettingsPart): Promise
 
 const listPending = async (
   { site, guest }: TrialRun,
-  { settings }: SettingsPart,
+  { settings }: TrialSettings,
 ): Promise<string[]> =>
   (await site.proxmox.guests.pending(requireGuest({ guest }).ref)).filter((key) =>
     settings.some((one) => one.key === key),
   )
 
-const reboot = async (run: TrialRun, part: SettingsPart): Promise<void> => {
+const reboot = async (run: TrialRun, part: TrialSettings): Promise<void> => {
   const { site, step } = run
   const guest = requireGuest(run)
   const isDue = await once(
@@ -66,7 +66,7 @@ const reboot = async (run: TrialRun, part: SettingsPart): Promise<void> => {
   })
 }
 
-export const settingsKind: TrialKind<SettingsPart> = {
+export const settingsKind: TrialKind<TrialSettings> = {
   async change(run, part) {
     const { site, step } = run
     const guest = requireGuest(run)

@@ -2,13 +2,13 @@
 
 import type { Left } from '../../base/job.ts'
 import type { Application } from '../../cluster/applications/types.ts'
-import type { GoingBack } from '../../cluster/changes/data/inspect.ts'
-import type { Change, Difference, FaultyFile, FileVersion } from '../../cluster/changes/types.ts'
-import type { Owner } from '../../cluster/inside/types.ts'
+import type { DataRollback } from '../../cluster/changes/data/inspect.ts'
+import type { Change, FaultyFile, FileVersion, RevertDiff } from '../../cluster/changes/types.ts'
+import type { ServiceOwner } from '../../cluster/inside/types.ts'
 import type { Machine } from '../../cluster/machine.ts'
 import type { Backup } from '../backups/plan.ts'
 import type { Jobs } from '../jobs.ts'
-import type { Cure } from '../judge/cure.ts'
+import type { Goal } from '../judge/cure.ts'
 import type { Verdict } from '../judge/verdict.ts'
 import type { Room } from '../steps/guard.ts'
 import type { ApprovedGuest, GuestMark } from '../steps/guest-mark.ts'
@@ -26,7 +26,7 @@ export type InGuest = {
   guest: { label: string; ref: Machine; mark?: GuestMark | undefined }
 }
 
-export type Place = Pick<InGuest, 'site'> & { guest: Pick<InGuest['guest'], 'label' | 'ref'> }
+export type TrialPlace = Pick<InGuest, 'site'> & { guest: Pick<InGuest['guest'], 'label' | 'ref'> }
 
 /** How the whole guest is kept: in a backup on `saveTo`, or else in a snapshot. `losses` are for the card. */
 export type WayOfReturn = {
@@ -76,7 +76,7 @@ export type TrialRequest = InGuest & {
   reinstall?: boolean | undefined
   lock?: string | undefined
   backup?: string | undefined
-  service?: Owner | undefined
+  service?: ServiceOwner | undefined
   files?: readonly EditedFile[] | undefined
   restart?: Pick<Application, 'id' | 'name' | 'services'> | undefined
   script?: RequestedScript | undefined
@@ -90,7 +90,7 @@ export type TrialRequest = InGuest & {
  * How the job starts a service after the change and after the return. `compose` creates a container anew if its
  * Compose files ask for that. With `none`, the kind starts the service itself, and the job only judges it.
  */
-export type Start = Owner & {
+export type ServiceStart = ServiceOwner & {
   how: 'restart' | 'compose' | 'none'
   /** An edit pulls missing images, and starts these new services of the project. Its undo drops them. */
   adds?: string[] | undefined
@@ -100,7 +100,7 @@ export type Start = Owner & {
 }
 
 /** What a `restarted` service has overwritten is written again. */
-export type ReadBack = { restarted: readonly Start[]; isUndone?: boolean }
+export type TrialReadBack = { restarted: readonly ServiceStart[]; isUndone?: boolean }
 
 export type PlannedPart<Part> = {
   /** Plain JSON without secrets. It is stored with the job, and an approval ends when it changes. */
@@ -111,7 +111,7 @@ export type PlannedPart<Part> = {
   /** Whole sentences that say what happens, and how the present state is kept. */
   summary: string
   calls: string[]
-  starts: Start[]
+  starts: ServiceStart[]
   /** It only sets aside a lock file that is older than the boot, which undoes nobody's work. */
   isLeftFromBoot?: boolean
   /** These checks of other machines must still pass. */
@@ -119,19 +119,19 @@ export type PlannedPart<Part> = {
   /** These services are uninstalled, so their end is no fault. */
   removes?: string[]
   /** A former program returns, so its data is compared before and after its start. */
-  going?: GoingBack | undefined
+  going?: DataRollback | undefined
   warnings?: string[]
   /** What may be lost, without a full stop. It makes the card red. */
   goes?: string | undefined
   /** Only a part that loses nothing and opens no access has this. It names each change, the same way each time. */
   takesBack?: string[] | undefined
   /** The card shows admins how these versions differ. */
-  differences?: Difference[]
+  differences?: RevertDiff[]
   /** The card shows these lines in full. */
   listings?: { title: string; lines: string[]; isDiff?: true; isScript?: true }[]
 }
 
-export type Planned = PlannedPart<unknown> & { kind: string }
+export type PlannedTrialPart = PlannedPart<unknown> & { kind: string }
 
 /** `folder` is where this job may set files aside in the guest. */
 export type TrialRun = InGuest & {
@@ -171,7 +171,7 @@ export type TrialKind<Part> = {
   /** Takes back only what `change` has done, also half of it. It may return a sentence for the result. */
   undo?(run: TrialRun, part: Part): Promise<string | undefined>
   /** Returns the files that have lost the change. */
-  readBack?(run: TrialRun, part: Part, options: ReadBack): Promise<string[]>
+  readBack?(run: TrialRun, part: Part, options: TrialReadBack): Promise<string[]>
   /** Returns a sentence if this part is not undone, although its kind has an undo. */
   whyStays?(run: TrialRun, part: Part): string | undefined
   /** Starts what `change` has started itself, once all parts are undone. */
@@ -191,11 +191,11 @@ export type TrialInput = InSite & {
   keptIn?: string
   /** They are kept and changed in this order, and undone in reverse. */
   parts: { kind: string; part: unknown }[]
-  starts: Start[]
+  starts: ServiceStart[]
   removes?: string[]
-  going?: GoingBack | undefined
+  going?: DataRollback | undefined
   /** A guest that stays off has no cure, and is not judged. */
-  expected?: Cure | undefined
+  expected?: Goal | undefined
   /** Jarvis cannot look into the guest before the change. */
   isBlind?: boolean
   /** The change may start or reboot the guest. */

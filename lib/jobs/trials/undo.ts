@@ -4,7 +4,7 @@ import { toAppError } from '../../base/errors.ts'
 import { someOf } from '../../base/format.ts'
 import type { Job } from '../../base/job.ts'
 import { harmless } from '../../base/sanitize.ts'
-import type { Difference } from '../../cluster/changes/types.ts'
+import type { RevertDiff } from '../../cluster/changes/types.ts'
 import { machineKey } from '../../cluster/machine.ts'
 import { once } from '../steps/step.ts'
 import { requireNewerImages } from '../versions/image/plan.ts'
@@ -13,7 +13,7 @@ import { FIND_SET_ASIDE } from '../versions/program/scripts.ts'
 import { listServicesOf } from './edits/access.ts'
 import { requireDataInPlace } from './files/data.ts'
 import { findPresent, inspectFiles, isSameVersion } from './files/inspect.ts'
-import { type Part as PermissionsPart, requireAsSet } from './files/permissions.ts'
+import { type PermissionsPart, requireAsSet } from './files/permissions.ts'
 import { findTrial, locateFolder, whyNoUndo } from './kept.ts'
 import { refuse, runScript } from './run.ts'
 import { requireCopies } from './script/in-guest.ts'
@@ -26,16 +26,16 @@ import {
   type FileWrite,
   type InGuest,
   KEEP,
-  type Place,
   type PlannedPart,
   type TrialInput,
   type TrialKind,
+  type TrialPlace,
   type TrialRequest,
 } from './types.ts'
 import { askIn, type Versions } from './versions/plan.ts'
 import { UNNAMED_VERSION } from './versions/program.ts'
 
-type Part = {
+type UndoPart = {
   job: number
   folder: string
   parts: TrialInput['parts']
@@ -43,8 +43,8 @@ type Part = {
 }
 
 /** Throws unless each file is as the trial has written it, and its former version is still kept. */
-const listDifferences = async (at: InGuest, { folder, parts }: Part): Promise<Difference[]> => {
-  const differences: Difference[] = []
+const listDifferences = async (at: InGuest, { folder, parts }: UndoPart): Promise<RevertDiff[]> => {
+  const differences: RevertDiff[] = []
   const writes = parts.flatMap(({ kind, part }) =>
     kind === 'files' || kind === 'edits' ? (part as FileWrite[]) : [],
   )
@@ -68,7 +68,7 @@ const listDifferences = async (at: InGuest, { folder, parts }: Part): Promise<Di
   return differences
 }
 
-const requireSetAside = async (at: InGuest, { folder }: Part): Promise<void> => {
+const requireSetAside = async (at: InGuest, { folder }: UndoPart): Promise<void> => {
   const output = await runScript(at, FIND_SET_ASIDE, [`${folder}/program`])
   if (!output.split('\n').includes('whole'))
     throw refuse('no-copy', `The newer program is no longer in ${folder}.`)
@@ -76,7 +76,7 @@ const requireSetAside = async (at: InGuest, { folder }: Part): Promise<void> => 
 
 /** No look lists the images of a guest, so only this answer can take the button away. */
 const requireImages = async (
-  { site, guest }: Place,
+  { site, guest }: TrialPlace,
   job: number,
   args: readonly string[],
 ): Promise<void> => {
@@ -124,10 +124,10 @@ const findGoneBack = async (
 
 const planUndoOfScript = async (
   request: TrialRequest,
-  part: Part,
+  part: UndoPart,
   { paths, services }: ScriptPart,
   { hasIncident }: TrialInput,
-): Promise<PlannedPart<Part>> => {
+): Promise<PlannedPart<UndoPart>> => {
   const { jobs } = request
   const { copies } = record.of(toSaved(jobs, part.job), KEEP)['kept files']!
   await requireCopies(request, part.folder, copies)
@@ -147,13 +147,13 @@ const planUndoOfScript = async (
   }
 }
 
-const toUndoing = <Run extends EndedRun>(run: Run, { job, folder, saved }: Part): Run => ({
+const toUndoing = <Run extends EndedRun>(run: Run, { job, folder, saved }: UndoPart): Run => ({
   ...run,
   folder,
   earlier: { job, savedBy: (name: string) => saved?.[name] as never },
 })
 
-export const createUndoKind = (kinds: Record<string, TrialKind<unknown>>): TrialKind<Part> => ({
+export const createUndoKind = (kinds: Record<string, TrialKind<unknown>>): TrialKind<UndoPart> => ({
   async plan(request) {
     const { undo, jobs, site } = request
     if (undo === undefined) return undefined
@@ -161,7 +161,7 @@ export const createUndoKind = (kinds: Record<string, TrialKind<unknown>>): Trial
     const why = whyNoUndo(jobs, job, site.clock.now(), () => site)
     if (why) throw refuse('state', why)
     const input = job.input as TrialInput
-    const part: Part = { job: undo, folder: locateFolder(undo, input), parts: input.parts }
+    const part: UndoPart = { job: undo, folder: locateFolder(undo, input), parts: input.parts }
     const script = findScript(job)
     if (script) return planUndoOfScript(request, part, script, input)
     const versions = await findGoneBack(request, job)

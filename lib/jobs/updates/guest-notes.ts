@@ -3,9 +3,9 @@ import { count } from '../../base/format.ts'
 import type { FoundData } from '../../cluster/changes/data/inspect.ts'
 import type { RestorePlan } from '../backups/plan.ts'
 import type { Health } from '../judge/health.ts'
-import type { Window } from '../schedules/window.ts'
+import type { ScheduleWindow } from '../schedules/window.ts'
 import { HAD_NEWER, type REFUSALS } from '../steps/destroy.ts'
-import type { Failure } from '../steps/detached.ts'
+import type { DetachedFailure } from '../steps/detached.ts'
 import type { Room } from '../steps/guard.ts'
 import type { ApprovedGuest, GuestMark } from '../steps/guest-mark.ts'
 import { defineRecord } from '../steps/record.ts'
@@ -61,7 +61,7 @@ export type GuestsInput = InSite & {
   /** Its packages go to the next release of Debian, and the guest reboots. */
   release?: boolean | undefined
   /** That of the schedule which has started it. */
-  window?: Window | undefined
+  window?: ScheduleWindow | undefined
   mayReboot?: boolean | undefined
 }
 
@@ -102,7 +102,7 @@ export type Notes = {
   left: LeftByDownload
   health: Health | undefined
   way: WayBack | undefined
-  failure: Failure | undefined
+  failure: DetachedFailure | undefined
   /** What the installation or the checks after it have found. */
   fault: string | undefined
   needsUndo: boolean
@@ -123,7 +123,7 @@ type Fields = {
   health: Health
   'is proven': boolean
   way: WayBack
-  failure: Failure
+  failure: DetachedFailure
   /** Clauses. It decides the rollback. */
   broken: string
   /** Something fails, and the update may be innocent. */

@@ -20,7 +20,7 @@ import {
 } from './guest-notes.ts'
 import { removeImages, warningsBy } from './images/images.ts'
 import { howToRollBack } from './images/own-guest.ts'
-import type { Image } from './images/types.ts'
+import type { PendingImage } from './images/types.ts'
 import { sayLeftovers, sayNothingToInstall } from './leftovers.ts'
 import { dropInstalled, keepLeftovers } from './looks.ts'
 import { clearUp } from './probation/clear-up.ts'
@@ -86,7 +86,7 @@ export const conclude = async (
     return { outcome: 'rolled-back', text: withRest(back, now, data) }
   }
   if (fault) {
-    const edits = packages.flatMap(({ name, replaces, edit }: Image) =>
+    const edits = packages.flatMap(({ name, replaces, edit }: PendingImage) =>
       replaces && !edit
         ? `Its files still name ${name}. Change that back to ${replaces} before you run docker compose up.`
         : [],
@@ -118,7 +118,7 @@ export const conclude = async (
     }
   }
   // The newer tags were looked up for the tag that the guest has just left.
-  if (packages.some(({ replaces }: Image) => replaces)) looks.outdate(where)
+  if (packages.some(({ replaces }: PendingImage) => replaces)) looks.outdate(where)
   dropInstalled(looks, where, input.images ? 'images' : 'packages', packages)
   const restart = isApk ? ' apk restarts no services: restart them, or the guest.' : ''
   return {

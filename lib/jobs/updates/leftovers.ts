@@ -12,12 +12,12 @@ export type KeptPackage = Package & {
 }
 
 /** A machine is up to date only if both are empty. apk tells neither, nor did earlier releases. */
-export type Leftovers = { kept?: KeptPackage[]; broken?: BrokenRepository[] }
+export type UpdateLeftovers = { kept?: KeptPackage[]; broken?: BrokenRepository[] }
 
 const KEPT_LINE = new RegExp(`^kept ${NAME} (${OF_APT.join('|')})((?: [\\w.+:-]{1,200})*)$`, 'gm')
 
 /** From a plan and the lines of `apt_survey`. All that is upgradable is either planned or kept. */
-export const parseSurvey = (output: string): Leftovers & { packages: Package[] } => {
+export const parseSurvey = (output: string): UpdateLeftovers & { packages: Package[] } => {
   const packages = parsePlan(output)
   const native = /^architecture (\S+)$/m.exec(output)?.[1]
   if (!native) return { packages }
@@ -37,10 +37,10 @@ export const parseSurvey = (output: string): Leftovers & { packages: Package[] }
   return { packages, kept, broken: parseBroken(output) }
 }
 
-export const hasLeftovers = ({ kept = [], broken = [] }: Leftovers): boolean =>
+export const hasLeftovers = ({ kept = [], broken = [] }: UpdateLeftovers): boolean =>
   kept.length + broken.length > 0
 
-export const isUpToDate = (left: Leftovers): boolean =>
+export const isUpToDate = (left: UpdateLeftovers): boolean =>
   left.kept !== undefined && !hasLeftovers(left)
 
 /** The upgrades among `waiting` that are not installed for this reason. */
@@ -50,7 +50,10 @@ export const keptFor = (
 ): KeptPackage[] => waiting.filter(({ from, to }) => from && to).map((one) => ({ ...one, reason }))
 
 /** Only a refresh of the lists finds broken repositories, so `last` adds them to a reading without one. */
-export const withLastRefresh = ({ kept = [] }: Leftovers, last: Leftovers = {}): Leftovers => {
+export const withLastRefresh = (
+  { kept = [] }: UpdateLeftovers,
+  last: UpdateLeftovers = {},
+): UpdateLeftovers => {
   const behind = (last.kept ?? []).filter(({ reason }) => reason === 'repository')
   return {
     kept: kept.map(
@@ -84,7 +87,7 @@ const labelOf = ({ name, to, isSecurity }: KeptPackage): string =>
 
 /** Sentences. Packages with the same reason share an entry, which names `most`, security fixes first. */
 export const describeLeftovers = (
-  { kept = [], broken = [] }: Leftovers,
+  { kept = [], broken = [] }: UpdateLeftovers,
   most = MOST_NAMES,
 ): string[] => {
   const groups = new Map<string, KeptPackage[]>()
@@ -102,11 +105,11 @@ export const describeLeftovers = (
 }
 
 /** For the end of a result. The message of a schedule gives the reasons in lines of their own. */
-export const sayLeftovers = (left: Leftovers, isScheduled: boolean): string[] => {
+export const sayLeftovers = (left: UpdateLeftovers, isScheduled: boolean): string[] => {
   if (!isScheduled) return describeLeftovers(left)
   return left.kept?.length ? [`It still lacks ${listOf(left.kept.map(labelOf), 3)}.`] : []
 }
 
 /** The first sentence of a result without packages. */
-export const sayNothingToInstall = (label: string, left: Leftovers): string =>
+export const sayNothingToInstall = (label: string, left: UpdateLeftovers): string =>
   isUpToDate(left) ? `${label} is up to date.` : `${label} has no update that Jarvis can install.`

@@ -8,7 +8,7 @@ import type { Advisory } from './application/advisories.ts'
 import type { ApplicationLook } from './application/look.ts'
 import type { TagLook } from './images/tag-look.ts'
 import type { ImageLook } from './images/types.ts'
-import { type Leftovers, withLastRefresh } from './leftovers.ts'
+import { type UpdateLeftovers, withLastRefresh } from './leftovers.ts'
 import type { LeftByDownload, Waiting } from './manager.ts'
 import type { Package } from './packages.ts'
 
@@ -28,34 +28,34 @@ type Findings = {
   /** A clause that says what a rollback would not bring back. */
   'way back': string
 }
-export type Topic = keyof Findings
+export type UpdateTopic = keyof Findings
 
 /** `error`: why the guest could not be asked. */
-export type Look<T extends Topic> = {
+export type UpdateLook<T extends UpdateTopic> = {
   at: number
   found?: Findings[T] | undefined
   error?: string | undefined
 }
 
 /** `triedIn`: the job that has installed or rehearsed it. If it still waits, that went wrong or was undone. */
-export type Version = { seenAt: number; triedIn: number | null }
+export type PendingVersion = { seenAt: number; triedIn: number | null }
 
-export type InGuest = { site?: SiteId; vmid: Vmid }
+export type GuestInSite = { site?: SiteId; vmid: Vmid }
 
 export type LookStore = {
-  of<T extends Topic>(guest: InGuest, topic: T): Look<T> | undefined
-  set<T extends Topic>(guest: InGuest, topic: T, look: Look<T>): void
+  of<T extends UpdateTopic>(guest: GuestInSite, topic: T): UpdateLook<T> | undefined
+  set<T extends UpdateTopic>(guest: GuestInSite, topic: T, look: UpdateLook<T>): void
   /** Stores when each of them was first seen. */
-  see(guest: InGuest, waiting: readonly Package[], now: number): void
-  versionOf(guest: InGuest, update: Package): Version | undefined
-  setTried(guest: InGuest, tried: readonly Package[], job: number, now: number): void
+  see(guest: GuestInSite, waiting: readonly Package[], now: number): void
+  versionOf(guest: GuestInSite, update: Package): PendingVersion | undefined
+  setTried(guest: GuestInSite, tried: readonly Package[], job: number, now: number): void
   /** After a rollback, no look holds any more. The versions that were tried stay, and so do advisories and held versions. */
-  outdate(guest: InGuest): void
+  outdate(guest: GuestInSite): void
   /** The next guest with this number is another one. */
-  forget(guest: InGuest): void
+  forget(guest: GuestInSite): void
 }
 
-export const waitingIn = (look: Look<UpdateKind> | undefined): Package[] => {
+export const waitingIn = (look: UpdateLook<UpdateKind> | undefined): Package[] => {
   const found = look?.found
   if (!found) return []
   return 'packages' in found ? found.packages : found.waiting
@@ -94,8 +94,8 @@ export const createLookStore = (db: Db): LookStore => {
   }
 
   return {
-    of: <T extends Topic>(guest: InGuest, topic: T) =>
-      looksOf(guestRef(guest)).get(topic) as Look<T> | undefined,
+    of: <T extends UpdateTopic>(guest: GuestInSite, topic: T) =>
+      looksOf(guestRef(guest)).get(topic) as UpdateLook<T> | undefined,
     set(guest, topic, look) {
       const ref = guestRef(guest)
       db.run('insert or replace into update_looks values (?, ?, ?)', [
@@ -107,7 +107,7 @@ export const createLookStore = (db: Db): LookStore => {
     },
     see,
     versionOf: (guest, { name, to = '' }) =>
-      db.first<Version>(
+      db.first<PendingVersion>(
         'select seen_at as seenAt, tried_in as triedIn from update_versions where guest = ? and name = ? and version = ?',
         [guestRef(guest), name, to],
       ),
@@ -132,9 +132,9 @@ export const createLookStore = (db: Db): LookStore => {
 /** Stores a look at packages or images together with the age of its versions. */
 export const keepWaiting = (
   looks: LookStore,
-  guest: InGuest,
+  guest: GuestInSite,
   kind: UpdateKind,
-  look: Look<UpdateKind>,
+  look: UpdateLook<UpdateKind>,
 ): void => {
   looks.see(guest, waitingIn(look), look.at)
   looks.set(guest, kind, look)
@@ -147,10 +147,10 @@ export const keepWaiting = (
 /** Returns all that a download leaves. If it has refreshed the lists, it becomes the last look. */
 export const keepLeftovers = (
   looks: LookStore,
-  guest: InGuest,
+  guest: GuestInSite,
   packages: Package[],
   { refreshedAt: at, ...left }: LeftByDownload,
-): Leftovers => {
+): UpdateLeftovers => {
   if (!left.kept) return left
   if (at === undefined) return withLastRefresh(left, looks.of(guest, 'packages')?.found)
   keepWaiting(looks, guest, 'packages', { at, found: { manager: 'apt', packages, ...left } })
@@ -160,7 +160,7 @@ export const keepLeftovers = (
 /** They wait no longer. */
 export const dropInstalled = (
   looks: LookStore,
-  guest: InGuest,
+  guest: GuestInSite,
   kind: 'packages' | 'images',
   installed: readonly Package[],
 ): void => {

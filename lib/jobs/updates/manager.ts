@@ -8,7 +8,7 @@ import type { GuestRef } from '../../cluster/proxmox/guests.ts'
 import type { ExecResult } from '../../cluster/ssh/exec.ts'
 import {
   causeIn,
-  type Failure,
+  type DetachedFailure,
   follow,
   installOnce,
   newRunName,
@@ -16,14 +16,14 @@ import {
 } from '../steps/detached.ts'
 import { defineRecord } from '../steps/record.ts'
 import type { JobSite, Step } from '../steps/types.ts'
-import { type Leftovers, parseSurvey } from './leftovers.ts'
+import { parseSurvey, type UpdateLeftovers } from './leftovers.ts'
 import { isSamePlan, type Package, pinsOf, whyNoSubset, whyNoUpdate } from './packages.ts'
 import { NO_MANAGER, NOT_REFRESHED, REFRESH_SECONDS, RUN, WAITING } from './scripts.ts'
 
-export type Waiting = Leftovers & { manager: 'apt' | 'apk'; packages: Package[] }
+export type Waiting = UpdateLeftovers & { manager: 'apt' | 'apk'; packages: Package[] }
 
 /** `refreshedAt`: only if the download has refreshed the lists of apt. */
-export type LeftByDownload = Leftovers & { refreshedAt?: number | undefined }
+export type LeftByDownload = UpdateLeftovers & { refreshedAt?: number | undefined }
 
 const record = defineRecord<{ run: string; packages: Package[]; left: LeftByDownload }>()
 
@@ -116,7 +116,7 @@ export const install = (
   machine: Machine,
   { run, packages }: { run: string; packages: readonly Package[] },
   prove: () => Promise<void>,
-): Promise<Failure | undefined> => {
+): Promise<DetachedFailure | undefined> => {
   const args = ['install', ...pinsOf(packages)]
   return installOnce(site, step, machine, { script: RUN, name: run, args }, prove)
 }

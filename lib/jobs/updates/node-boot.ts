@@ -7,7 +7,7 @@ import {
   buildBootChecks,
   describeRemark,
 } from '../../cluster/boot/checks.ts'
-import { BOOT_PARTS, type BootReading, type Remark } from '../../cluster/boot/types.ts'
+import { BOOT_PARTS, type BootReading, type BootRemark } from '../../cluster/boot/types.ts'
 import { runProbe } from '../../cluster/probes/command.ts'
 import { type Kernel, kernel } from '../../cluster/probes/commands/kernel.ts'
 import type { JobSite } from '../steps/types.ts'
@@ -26,7 +26,7 @@ export const readKernel = async ({ ssh }: JobSite, node: string): Promise<Kernel
 export type Boot = { whyNot?: string; facts: string[]; hazards: string[] }
 
 export const describeBoot = (node: string, { remarks }: BootReading): Boot => {
-  const describe = (kind: Remark['is']): string[] =>
+  const describe = (kind: BootRemark['is']): string[] =>
     remarks
       .filter(({ is }) => is === kind)
       .slice(0, MOST_TOLD)

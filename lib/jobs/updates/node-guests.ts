@@ -8,8 +8,8 @@ import type { TaskRow } from '../../cluster/proxmox/types.ts'
 import { mayPass } from '../patience.ts'
 import { requireApproval } from '../steps/guard.ts'
 import {
+  type MigrationNode,
   type Mover,
-  type Place,
   readMover,
   readPlace,
   type Sizes,
@@ -38,7 +38,7 @@ export const guestsOn = async ({ proxmox }: JobSite, node: string) => {
 }
 
 /** Why a running guest is not moved there for a reboot. */
-export const whyStays = (mover: Mover, to: Place, freeMemory: number): string | undefined =>
+export const whyStays = (mover: Mover, to: MigrationNode, freeMemory: number): string | undefined =>
   whyTied(mover, to) ??
   whyNoMigration(mover, { to }) ??
   ((mover.status.maxmem ?? 0) < freeMemory ? undefined : `${to.node} has too little free memory`)
@@ -51,7 +51,7 @@ const move = (
   site: JobSite,
   step: Step,
   { to: target, ...ref }: Move,
-  whyNot: (mover: Mover, to: Place, freeMemory: number) => string | undefined,
+  whyNot: (mover: Mover, to: MigrationNode, freeMemory: number) => string | undefined,
 ): Promise<Moved> =>
   nodeRecord.once(step, `moved ${ref.vmid}`, async (): Promise<Moved> => {
     const { proxmox } = site

@@ -5,7 +5,7 @@ import type { Sizes } from '../steps/migration.ts'
 import { defineRecord } from '../steps/record.ts'
 
 /** The reboot: when it was asked for, the uptime then, and the guests that went down with it. */
-export type Asked = {
+export type RequestedReboot = {
   at: number
   uptime: number
   guests: GuestRef[]
@@ -24,6 +24,6 @@ export const nodeRecord = defineRecord<{
   'is unchanged': boolean
   /** The OSDs on which the flag is Jarvis' own. */
   noout: string[]
-  asked: Asked
+  asked: RequestedReboot
   'is back': boolean
 }>()

@@ -10,7 +10,7 @@ import { setMaintenance } from './node-ha.ts'
 import type { NodesInput, NodeUpdate } from './node-job.ts'
 import { ownNoout } from './node-noout.ts'
 import { beganMaintenance, findAbsent, STEPS } from './node-reboot.ts'
-import { type Asked, nodeRecord } from './node-record.ts'
+import { nodeRecord, type RequestedReboot } from './node-record.ts'
 
 type Context = WindUpContext<NodesInput>
 
@@ -48,7 +48,12 @@ const windUpNoout = async (site: JobSite, context: Context, node: string): Promi
   )
 }
 
-const windUpGuests = async (site: JobSite, context: Context, update: NodeUpdate, asked?: Asked) => {
+const windUpGuests = async (
+  site: JobSite,
+  context: Context,
+  update: NodeUpdate,
+  asked?: RequestedReboot,
+) => {
   const sentences: string[] = []
   const starts: FollowUp[] = []
   const returns: FollowUp[] = []

@@ -161,7 +161,7 @@ const whyReboot = (output: string): string | undefined => {
 }
 
 /** `failure` and `needsReboot` are clauses: "nginx.service did not start again", "its kernel is new". */
-export type Restarts = {
+export type RestartSummary = {
   restarted: string[]
   failure: string | undefined
   needsReboot: string | undefined
@@ -172,7 +172,7 @@ export const restartOldCode = async (
   site: JobSite,
   step: Step,
   ref: GuestRef,
-): Promise<Restarts> => {
+): Promise<RestartSummary> => {
   const name = await once(step, 'restart run', async () => newRunName())
   const run = { script: RESTART, name, args: [ref.kind] }
   const { code, cause, plan } = await follow(site, step, ref, run)

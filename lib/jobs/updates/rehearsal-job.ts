@@ -15,7 +15,7 @@ import { demandIsolated, isolate } from '../backups/restore.ts'
 import { planTest, startAnew } from '../backups/test-job.ts'
 import { describeHealth, type Health, readHealth } from '../judge/health.ts'
 import { awaitVerdict } from '../judge/verdict.ts'
-import type { Window } from '../schedules/window.ts'
+import type { ScheduleWindow } from '../schedules/window.ts'
 import { deleteOwnBackup } from '../steps/destroy.ts'
 import { guestKey, holdsIn } from '../steps/holds.ts'
 import { followUpIn, taskType } from '../steps/power.ts'
@@ -48,7 +48,7 @@ export type RehearsalInput = InSite & {
   storage?: string | undefined
   skip: string[]
   /** That of the schedule which has started it. */
-  window?: Window | undefined
+  window?: ScheduleWindow | undefined
 }
 
 const SAVE = 'Back up'

@@ -6,7 +6,7 @@ import { DEFAULT_SITE, type SiteId } from '../../base/sites.ts'
 import type { Vmid } from '../../cluster/proxmox/types.ts'
 import type { JobServices } from '../backups/services.ts'
 import type { Jobs } from '../jobs.ts'
-import type { Window } from '../schedules/window.ts'
+import type { ScheduleWindow } from '../schedules/window.ts'
 import { memoryOf } from '../steps/step.ts'
 import type { Step } from '../steps/types.ts'
 import { nodeRecord } from './node-record.ts'
@@ -89,8 +89,8 @@ export const isRehearsalOf = (
   packages.every((p) => !p.from || waiting.some((w) => w.name === p.name && w.from === p.from))
 
 /** That of the schedule which has started it. */
-export const windowOf = ({ input }: Job): Window | undefined =>
-  (input as { window?: Window }).window
+export const windowOf = ({ input }: Job): ScheduleWindow | undefined =>
+  (input as { window?: ScheduleWindow }).window
 
 /** The message after the run of a schedule tells of it, and its guest needs nobody. */
 export const isToldBySchedule = (job: Job): boolean =>

@@ -5,13 +5,13 @@ import { someOf } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { JobResult } from '../../base/sentences/facts.ts'
 import { countUpdates, type GuestsInput } from './guest-notes.ts'
-import type { Image } from './images/types.ts'
+import type { PendingImage } from './images/types.ts'
 
 const TAG = /:([^:/]+)$/
 
 export const summariseUpdate = (
   kind: Pick<GuestsInput, 'images' | 'application' | 'release'>,
-  updates: readonly Image[],
+  updates: readonly PendingImage[],
 ): NonNullable<JobResult['update']> => {
   const [only, other] = updates
   if (!only || !(kind.images || kind.application || kind.release))

@@ -5,7 +5,7 @@ import type { WorkingVersion } from '../../cluster/changes/working-version.ts'
 import { toVersionId } from './image/keeper.ts'
 
 /** These are arguments of `change_revert`. */
-export type GoingBack = { changes: number[]; packages?: string[] }
+export type RevertArgs = { changes: number[]; packages?: string[] }
 
 const hasReplaced = (change: Change, { kind, id, subject, label }: WorkingVersion): boolean => {
   if (change.kind === 'packages')
@@ -21,7 +21,7 @@ const hasReplaced = (change: Change, { kind, id, subject, label }: WorkingVersio
 export const findGoingBack = (
   version: WorkingVersion,
   changes: readonly Change[],
-): GoingBack | undefined => {
+): RevertArgs | undefined => {
   if (version.state !== 'kept' || version.replacedAt === undefined) return undefined
   const index = changes.findIndex((one) => hasReplaced(one, version))
   const first = changes[index]

@@ -1,7 +1,7 @@
 /** Decides which copies a machine gets, and which it gives up. */
 import { days, isWithin } from '../../base/clock.ts'
 import { isWorking } from '../../cluster/changes/services/surveyor.ts'
-import type { Inspection } from '../../cluster/changes/version-store.ts'
+import type { VersionInspection } from '../../cluster/changes/version-store.ts'
 import type { WorkingVersion } from '../../cluster/changes/working-version.ts'
 import type { Inside } from '../../cluster/inside/types.ts'
 import { isSameSubject } from './record.ts'
@@ -17,9 +17,9 @@ export type KeepingPlan = {
   dropsSetAside: boolean
 }
 
-export type Situation = {
+export type VersionSituation = {
   versions: readonly WorkingVersion[]
-  inspection: Inspection | undefined
+  inspection: VersionInspection | undefined
   inside: Inside
   /** Only the owner's no deletes all copies, and a lost answer does not. */
   hasConsent: boolean | undefined
@@ -30,7 +30,7 @@ export type Situation = {
   now: number
 }
 
-type Machine = Pick<Situation, 'versions' | 'inside'>
+type Machine = Pick<VersionSituation, 'versions' | 'inside'>
 
 /** With an update every night, no version ever works for a whole day. */
 const MOST_FORMER = 2
@@ -61,7 +61,7 @@ export const listNeeded = (machine: Machine): WorkingVersion[] =>
     (one) => one.state === 'kept' && (isNeeded(one, machine) || isFailing(one, machine.inside)),
   )
 
-const isOutdated = (version: WorkingVersion, situation: Situation): boolean => {
+const isOutdated = (version: WorkingVersion, situation: VersionSituation): boolean => {
   const { now, inside } = situation
   if (version.replacedAt === undefined || isFailing(version, inside)) return false
   if (isNeeded(version, situation)) return now - (version.missedAt ?? now) > ORPHAN_MS
@@ -90,7 +90,10 @@ export const planFreeing = (versions: readonly WorkingVersion[]): KeepingPlan =>
   dropsSetAside: true,
 })
 
-const listDropped = (kept: readonly WorkingVersion[], situation: Situation): WorkingVersion[] => {
+const listDropped = (
+  kept: readonly WorkingVersion[],
+  situation: VersionSituation,
+): WorkingVersion[] => {
   const outdated = kept.filter(
     (one) => situation.hasConsent === false || isOutdated(one, situation),
   )
@@ -107,7 +110,7 @@ const listDropped = (kept: readonly WorkingVersion[], situation: Situation): Wor
 }
 
 /** Undefined if no run is due. Each run also inspects the copies that stay. */
-export const planKeeping = (situation: Situation): KeepingPlan | undefined => {
+export const planKeeping = (situation: VersionSituation): KeepingPlan | undefined => {
   const { versions, inspection, inside, hasConsent, bootedAt, now } = situation
   const { at = 0, setAsideBytes = 0 } = inspection ?? {}
   const isStale = at < bootedAt || !isWithin(at, days(1), now)

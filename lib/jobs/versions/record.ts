@@ -1,9 +1,13 @@
 /** Decides which installed versions have worked, and notes when they were replaced. */
 import { days, seconds } from '../../base/clock.ts'
-import { isUnproved, isWorking, type Sighting } from '../../cluster/changes/services/surveyor.ts'
+import {
+  isUnproved,
+  isWorking,
+  type SurveySighting,
+} from '../../cluster/changes/services/surveyor.ts'
 import type {
   InstalledVersion,
-  Version,
+  SoftwareVersion,
   WorkingVersion,
 } from '../../cluster/changes/working-version.ts'
 
@@ -14,13 +18,13 @@ const REMEMBERED_MS = days(30)
 /** An id names a folder, and the names that begin with a dot belong to the run. */
 const ID = /^[\w+~%-][\w.+~%-]{0,249}$/
 
-export const isSameSubject = (a: Version, b: Version): boolean =>
+export const isSameSubject = (a: SoftwareVersion, b: SoftwareVersion): boolean =>
   a.kind === b.kind && a.subject === b.subject
 
 const hasWorked = (
   { services, installedAt = 0 }: InstalledVersion,
   isFirstSight: boolean,
-  { survey, inside }: Sighting,
+  { survey, inside }: SurveySighting,
 ): boolean => {
   const offBefore = (inside.servers ?? []).filter(({ goneAt = Infinity }) => goneAt < installedAt)
   const users = survey.services.filter(
@@ -36,7 +40,7 @@ const hasWorked = (
 const followKnown = (
   known: WorkingVersion,
   installed: InstalledVersion | undefined,
-  { survey, sameAt }: Sighting,
+  { survey, sameAt }: SurveySighting,
 ): WorkingVersion => {
   const { replacedAt, missedAt: _, ...rest } = known
   if (installed && replacedAt === undefined) return { ...known, ...installed }
@@ -49,7 +53,7 @@ const followKnown = (
 export const followVersions = (
   known: readonly WorkingVersion[],
   installed: readonly InstalledVersion[],
-  sighting: Sighting,
+  sighting: SurveySighting,
 ): WorkingVersion[] => {
   const { at } = sighting.survey
   const byId = new Map(installed.map((one) => [one.id, one]))

@@ -3,7 +3,7 @@ import { KEPT_IN } from '../../cluster/changes/types.ts'
 import { KEEPING_MARK } from '../../cluster/inside/activity.ts'
 import { guestScript } from '../../cluster/machine.ts'
 import { KEEPS_FREE_PERCENT, LARGE_DISK, LEAST_FOR_UPDATE, UPDATE_PERCENT } from './room.ts'
-import { type Keeper, VERSIONS_IN } from './types.ts'
+import { VERSIONS_IN, type VersionKeeper } from './types.ts'
 
 /** The files of a run lie in memory, so that it can also free a full disk. */
 export const RUN_IN = '/run/jarvis-versions'
@@ -106,7 +106,7 @@ end_run() {
  * trials have set aside. `$3`: the ids whose copies stay. Then follow the kind, id, number of arguments and arguments of each new copy.
  * `nice` counts only within a cgroup, so the run gets a scope with the least weight.
  */
-export const buildStart = (keepers: Record<string, Pick<Keeper, 'functions'>>): string => {
+export const buildStart = (keepers: Record<string, Pick<VersionKeeper, 'functions'>>): string => {
   const loaders = Object.entries(keepers).map(
     ([kind, { functions }]) => `load_${kind}() {\n${functions}\n}`,
   )

@@ -3,7 +3,7 @@ import type { Survey } from '../../cluster/changes/services/types.ts'
 import { KEPT_IN } from '../../cluster/changes/types.ts'
 import type { InstalledVersion } from '../../cluster/changes/working-version.ts'
 
-export type Keeper = {
+export type VersionKeeper = {
   /** Pure. */
   list(survey: Survey): InstalledVersion[]
   /**

@@ -1,6 +1,6 @@
 /** Lists the ways back that an application has before it breaks, the mildest first. */
 
-import type { WayBack } from '../../cluster/applications/json.ts'
+import type { WayBackJson } from '../../cluster/applications/json.ts'
 import type { Application } from '../../cluster/applications/types.ts'
 import { isFileOf } from '../../cluster/changes/services/compare.ts'
 import { listSupervisedWays } from '../../cluster/changes/services/supervised.ts'
@@ -14,14 +14,14 @@ type Services = Pick<UpdateServices, 'siteOf' | 'tests'> & {
   isVital(site: JobSite['id'], vmid: number): boolean
 }
 
-const toWay = (kind: WayBack['kind'], version?: string, at?: number): WayBack => ({
+const toWay = (kind: WayBackJson['kind'], version?: string, at?: number): WayBackJson => ({
   kind,
   version: version ?? null,
   at: at === undefined ? null : new Date(at).toISOString(),
 })
 
 /** The copy of a library or a database does not bring the application itself back. */
-const listKept = (versions: readonly WorkingVersion[], main: ServiceState): WayBack[] => {
+const listKept = (versions: readonly WorkingVersion[], main: ServiceState): WayBackJson[] => {
   const used = versions.filter(({ services }) => services.includes(main.name))
   const whole = used.filter(({ kind }) => kind !== 'package')
   const own =
@@ -30,7 +30,11 @@ const listKept = (versions: readonly WorkingVersion[], main: ServiceState): WayB
   return [...labels].map((label) => toWay('kept-version', label))
 }
 
-const listInside = ({ changes }: JobSite, machine: string, application: Application): WayBack[] => {
+const listInside = (
+  { changes }: JobSite,
+  machine: string,
+  application: Application,
+): WayBackJson[] => {
   const { services = [], files = {} } = changes.surveyOf(machine) ?? {}
   const own = application.services.flatMap(({ name }) =>
     services.filter((one) => one.name === name),
@@ -48,7 +52,7 @@ const listInside = ({ changes }: JobSite, machine: string, application: Applicat
   ]
 }
 
-const listOfGuest = ({ tests }: Services, site: JobSite, vmid: number): WayBack[] => {
+const listOfGuest = ({ tests }: Services, site: JobSite, vmid: number): WayBackJson[] => {
   const [snapshot] = site.changes.snapshotsOf(vmid)
   const ways = snapshot ? [toWay('snapshot', undefined, snapshot.at)] : []
   const results = tests.of(site.id, vmid).filter(({ outcome }) => outcome !== 'not-run')
@@ -67,7 +71,7 @@ const listOfGuest = ({ tests }: Services, site: JobSite, vmid: number): WayBack[
 export const listWaysBack = (
   services: Services,
   application: Application & { site: JobSite['id'] },
-): WayBack[] => {
+): WayBackJson[] => {
   const { machine } = application
   if (!machine) return []
   const site = services.siteOf(application.site)

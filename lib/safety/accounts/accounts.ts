@@ -5,7 +5,7 @@ import { AppError } from '../../base/errors.ts'
 import type { Scope } from './auth.ts'
 import { demandFreeName, isReserved } from './names.ts'
 import { demandGoodPassword, type Passwords } from './password.ts'
-import type { Sessions } from './sessions.ts'
+import type { LoginSessions } from './sessions.ts'
 import type { UnconfirmedLogins } from './unconfirmed.ts'
 
 export type Account = {
@@ -23,7 +23,7 @@ export type Account = {
 
 /** How Jarvis addresses a person; `name`: by account name. */
 export const addresses = ['sir', "ma'am", 'name', 'nothing'] as const
-export type Address = (typeof addresses)[number]
+export type FormOfAddress = (typeof addresses)[number]
 
 export type NewAccount = {
   name: string
@@ -57,15 +57,15 @@ export type Accounts = {
   setUnconfirmedPassword(name: string, password: string): Promise<Account>
   /** Takes the same time for unknown names. Does not count as a login attempt. */
   isRight(name: string, password: string): Promise<boolean>
-  address(name: string): Address
-  setAddress(name: string, address: Address): void
+  address(name: string): FormOfAddress
+  setAddress(name: string, address: FormOfAddress): void
 }
 
 type Options = {
   db: Db
   clock: Pick<Clock, 'now'>
   passwords: Passwords
-  sessions: Sessions
+  sessions: LoginSessions
   unconfirmed: UnconfirmedLogins
 }
 
@@ -115,7 +115,7 @@ export const createAccounts = (options: Options): Accounts => {
     },
     isRight: (name, password) => passwords.matches(password, storedPassword(db, name)),
     address: (name) =>
-      db.first<{ address: Address }>('select address from accounts where name = ?', [name])
+      db.first<{ address: FormOfAddress }>('select address from accounts where name = ?', [name])
         ?.address ?? 'nothing',
     setAddress: (name, address) =>
       void db.run('update accounts set address = ? where name = ?', [address, name]),

@@ -26,7 +26,7 @@ import { createPeople, type People } from './people.ts'
 import { createRights, type Rights } from './rights.ts'
 import { covers } from './scopes.ts'
 import { type Random, strongRandom } from './secret.ts'
-import { createSessions, type Sessions } from './sessions.ts'
+import { createSessions, type LoginSessions } from './sessions.ts'
 import { createKeys, type Keys } from './tokens.ts'
 import { createUnconfirmedLogins, type UnconfirmedLogins } from './unconfirmed.ts'
 
@@ -71,7 +71,7 @@ export type Auth = Factors &
   FactorLogins & {
     accounts: Accounts
     logins: Logins
-    sessions: Sessions
+    sessions: LoginSessions
     tokens: Keys
     wallKeys: Keys
     welcome: Welcome

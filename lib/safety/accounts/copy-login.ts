@@ -1,8 +1,8 @@
 /** Copies an account's password, second factors and sessions into another database of the same version. */
 import { openAppSecret, sealAppSecret } from '../../base/db/app-secrets.ts'
-import type { Db, Value } from '../../base/db/db.ts'
+import type { Db, SqlValue } from '../../base/db/db.ts'
 
-type Row = Record<string, Value>
+type Row = Record<string, SqlValue>
 
 const TABLES = ['sessions', 'second_factors', 'recovery_codes', 'passkeys', 'unconfirmed_logins']
 

@@ -14,10 +14,10 @@ import type { SecondFactors } from './factors/second-factors.ts'
 import { type LoginThrottle, network } from './login-throttle.ts'
 import { demandGoodPassword, type Passwords } from './password.ts'
 import { ignoreErrors } from './secret.ts'
-import type { Sessions } from './sessions.ts'
+import type { LoginSessions } from './sessions.ts'
 import type { UnconfirmedLogins } from './unconfirmed.ts'
 
-export type Login = {
+export type LoginRequest = {
   /** Optional if there is only one account. */
   name?: string | undefined
   password: string
@@ -32,18 +32,18 @@ export type Proven = Account & {
   isConfirmed: boolean
 }
 
-export type Opened = { account: Account; session: { id: string; secret: string } }
+export type OpenedSession = { account: Account; session: { id: string; secret: string } }
 
 export type Logins = {
   /** Checks a password. Throws `unauthorized`, or `busy` with `retryAfter` (seconds). */
-  prove(who: Pick<Login, 'name' | 'password' | 'from'>): Promise<Proven>
+  prove(who: Pick<LoginRequest, 'name' | 'password' | 'from'>): Promise<Proven>
   /** Opens a session for somebody who has proved who they are. */
   enter(
     who: Proven,
-    place: Pick<Login, 'from' | 'browser' | 'isRemembered'> & { with?: string },
-  ): Opened
+    place: Pick<LoginRequest, 'from' | 'browser' | 'isRemembered'> & { with?: string },
+  ): OpenedSession
   /** `prove`, then `enter`. Throws `unauthorized` for accounts with a second factor. */
-  open(login: Login): Promise<Opened>
+  open(login: LoginRequest): Promise<OpenedSession>
   /**
    * Checks the old password like a login; ends the other sessions of the account. Throws `forbidden`
    * for an unconfirmed login.
@@ -67,7 +67,7 @@ type Options = {
   passwords: Passwords
   tries: LoginThrottle
   accounts: Accounts
-  sessions: Sessions
+  sessions: LoginSessions
   unconfirmed: UnconfirmedLogins
   secondFactors: Pick<SecondFactors, 'isAsked'>
 }

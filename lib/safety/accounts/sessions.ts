@@ -6,7 +6,7 @@ import { unlessFull } from '../../base/db/disk-full.ts'
 import type { Scope } from './auth.ts'
 import { fingerprint, ignoreErrors, newId, newSecret, type Random } from './secret.ts'
 
-export type Session = {
+export type LoginSession = {
   id: string
   accountId: number
   account: string
@@ -35,21 +35,21 @@ export type NewSession = {
   isRemembered?: boolean | undefined
 }
 
-export type Sessions = {
+export type LoginSessions = {
   /** Creates a session; the secret is for the cookie and is not stored. */
   open(who: NewSession): { id: string; secret: string }
   /** The session of a cookie, unless it has expired. Records its use once a minute. */
-  find(secret: string, address: string): Session | undefined
+  find(secret: string, address: string): LoginSession | undefined
   /** By its id; undefined if it has ended. */
-  get(id: string): Session | undefined
+  get(id: string): LoginSession | undefined
   /** When it expires unless it is used, milliseconds since 1970; undefined if it has ended. */
   expiryOf(id: string): number | undefined
   /** A text for the pages of a session, with which they press STOP without its cookie. */
   stopProofOf(id: string): string | undefined
   /** The session of such a text, unless it has ended. */
-  findByStopProof(proof: string): Session | undefined
+  findByStopProof(proof: string): LoginSession | undefined
   /** Open sessions of one account or of all, most recently used first. */
-  list(accountId?: number): Session[]
+  list(accountId?: number): LoginSession[]
   /** Ends a session, only of this account if given. Returns false if there was none. */
   end(id: string, accountId?: number): boolean
   /** Ends all sessions of an account except `keep`; returns their number. */
@@ -84,7 +84,7 @@ const FROM = `from (select ${FIELDS} from sessions union all select ${FIELDS} fr
 const OPEN =
   '(used_at > :idle or (remembered and opened_at + :remembered > :now)) and opened_at > :oldest'
 
-export const createSessions = ({ db, clock, random, limits }: Options): Sessions => {
+export const createSessions = ({ db, clock, random, limits }: Options): LoginSessions => {
   const rememberedDays = Math.min(REMEMBERED_DAYS, limits.absoluteDays)
   const open = () => ({
     now: clock.now(),
@@ -96,14 +96,14 @@ export const createSessions = ({ db, clock, random, limits }: Options): Sessions
   db.exec(`pragma temp_store = memory;
     create temp table if not exists spare_sessions as select ${FIELDS} from sessions where false`)
   const ended = new Set<string>()
-  const living = (session: Session | undefined) =>
+  const living = (session: LoginSession | undefined) =>
     session && !ended.has(session.id) ? session : undefined
 
   const remove = (where: string, values: Record<string, string | number | undefined>) => {
     const spare = db.run(`delete from temp.spare_sessions where ${where}`, values).changes
     return spare + db.run(`delete from sessions where ${where}`, values).changes
   }
-  const recordUse = (session: Session, address: string) => {
+  const recordUse = (session: LoginSession, address: string) => {
     if (clock.now() - session.usedAt < RECORD_USE_EVERY) return
     const { id } = session
     ignoreErrors(() =>
@@ -117,7 +117,7 @@ export const createSessions = ({ db, clock, random, limits }: Options): Sessions
 
   const get = (id: string) =>
     living(
-      db.first<Session>(`select ${COLUMNS} ${FROM} where s.id = :id and ${OPEN}`, {
+      db.first<LoginSession>(`select ${COLUMNS} ${FROM} where s.id = :id and ${OPEN}`, {
         id,
         ...open(),
       }),
@@ -130,7 +130,7 @@ export const createSessions = ({ db, clock, random, limits }: Options): Sessions
 
   const list = (accountId?: number) =>
     db
-      .all<Session>(
+      .all<LoginSession>(
         `select ${COLUMNS} ${FROM}
          where ${OPEN} and (:account is null or s.account_id = :account)
          order by s.used_at desc, s.id`,
@@ -160,7 +160,7 @@ export const createSessions = ({ db, clock, random, limits }: Options): Sessions
     },
     find(secret, address) {
       const session = living(
-        db.first<Session>(`select ${COLUMNS} ${FROM} where s.hash = :hash and ${OPEN}`, {
+        db.first<LoginSession>(`select ${COLUMNS} ${FROM} where s.hash = :hash and ${OPEN}`, {
           hash: fingerprint(secret),
           ...open(),
         }),

@@ -25,7 +25,7 @@ import { masked, maskedOnReading } from './redact.ts'
 import { sweep } from './retention.ts'
 import { type AuditFilter, type Facet, valuesOf, wordsIn } from './search.ts'
 
-export type Entry = {
+export type AuditEntry = {
   /** Account, token name or `jarvis`. */
   who: string
   /** What kind of caller it is. */
@@ -59,7 +59,7 @@ export type Entry = {
   after?: string | undefined
 }
 
-export type AuditRow = Entry & {
+export type AuditRow = AuditEntry & {
   id: number
   /** Milliseconds since 1970. */
   at: number
@@ -84,11 +84,11 @@ export type AuditActions = {
 }
 
 /** Result of a verification. `at` and `took` in ms; `by`: who requested it. */
-export type Check = { verdict: ChainResult; at: number; took: number; by: string }
+export type AuditVerification = { verdict: ChainResult; at: number; took: number; by: string }
 
 export type AuditLog = {
   /** Adds a row and returns its id. The row is durable when this returns. */
-  write(entry: Entry): number
+  write(entry: AuditEntry): number
   /**
    * Verifies the whole chain synchronously: 0.5 s for 100,000 rows. If there are more than `quick`
    * rows, those verified earlier are only counted. A server should use `check`.
@@ -98,8 +98,8 @@ export type AuditLog = {
    * Verifies in small steps, so that the server can do other work, and stores the result.
    * Concurrent calls share one run.
    */
-  check(by: string): Promise<Check>
-  lastCheck(): Check | undefined
+  check(by: string): Promise<AuditVerification>
+  lastCheck(): AuditVerification | undefined
   forgotten(): Anchor | undefined
   /** Newest first; `before` is an id. */
   list(page: { limit: number; before?: number | undefined }): AuditRow[]
@@ -128,7 +128,7 @@ type AuditLogOptions = {
 }
 
 export const createAuditLog = ({ db, clock, keep, log, onBroken }: AuditLogOptions): AuditLog => {
-  const write = (entry: Entry): number =>
+  const write = (entry: AuditEntry): number =>
     db.tx(() => {
       const last = db.first<Stored>('select * from audit where id = (select max(id) from audit)')
       // SQLite's counter also knows rows deleted at the end, so that their ids are not reused.
@@ -149,7 +149,7 @@ export const createAuditLog = ({ db, clock, keep, log, onBroken }: AuditLogOptio
       return id
     })
 
-  const runCheck = async (by: string): Promise<Check> => {
+  const runCheck = async (by: string): Promise<AuditVerification> => {
     const began = clock.now()
     const steps = verifyChain(db)
     for (;;) {
@@ -170,7 +170,7 @@ export const createAuditLog = ({ db, clock, keep, log, onBroken }: AuditLogOptio
       return check
     }
   }
-  let running: Promise<Check> | undefined
+  let running: Promise<AuditVerification> | undefined
 
   return {
     write,
@@ -248,7 +248,7 @@ const rowWith = ({ entry, ...row }: Stored, shown: string | undefined): AuditRow
   isIntact: row.hash === hashOf({ entry, ...row }),
 })
 
-const remember = (db: Db, { verdict, at, took, by }: Check) => {
+const remember = (db: Db, { verdict, at, took, by }: AuditVerification) => {
   for (const name of verdict.ok ? ['last', 'sound'] : ['last'])
     db.run(
       `insert into audit_checks (name, at, took, by, id, hash, verdict)
@@ -271,7 +271,7 @@ type CheckRow = {
 const checkRow = (db: Db, name: 'last' | 'sound') =>
   db.first<CheckRow>('select * from audit_checks where name = ?', [name])
 
-const remembered = (db: Db, name: 'last' | 'sound'): Check | undefined => {
+const remembered = (db: Db, name: 'last' | 'sound'): AuditVerification | undefined => {
   const row = checkRow(db, name)
   return (
     row && {

@@ -3,15 +3,15 @@
  * the page of its newest matching row.
  */
 import type { Db } from '../../base/db/db.ts'
-import type { Entry } from './audit-log.ts'
+import type { AuditEntry } from './audit-log.ts'
 import type { Stored } from './chain.ts'
 import { withTodaysFields } from './former-names.ts'
 import {
   type AuditFilter,
   byIds,
   endsOf,
+  type IdRange,
   matching,
-  type Span,
   searchPart,
   spanOf,
 } from './search.ts'
@@ -96,7 +96,7 @@ const headOf = (row: Stored): number => {
 }
 
 /** Parses an entry. Damaged ones must be shown as well, not break the page. */
-export const entryIn = (text: string): Entry => {
+export const entryIn = (text: string): AuditEntry => {
   const broken = { who: '?', from: '?', what: '?', verdict: '?' }
   try {
     const entry: unknown = JSON.parse(text)
@@ -117,7 +117,7 @@ const numericFields = new Set(['of', 'approval', 'action', 'tookS'])
 
 /** All matching rows, oldest first, in parts; a part may be empty. */
 export function* partsOf(db: Db, wanted: AuditFilter): Generator<Stored[], void> {
-  const span: Span = spanOf(db, wanted)
+  const span: IdRange = spanOf(db, wanted)
   for (let above: number | undefined = span.above; above !== undefined; ) {
     const { rows, edge }: { rows: Stored[]; edge: number | undefined } = searchPart(
       db,

@@ -4,7 +4,7 @@
  */
 import { type Clock, days } from '../../base/clock.ts'
 import type { Db } from '../../base/db/db.ts'
-import type { Entry } from './audit-log.ts'
+import type { AuditEntry } from './audit-log.ts'
 import {
   type AnchorRow,
   anchorHash,
@@ -25,7 +25,7 @@ const READ_BATCH = 5000
 type Options = {
   db: Db
   clock: Pick<Clock, 'now'>
-  write(entry: Entry): number
+  write(entry: AuditEntry): number
   /** Lets other work run between two steps. */
   yieldToEventLoop(): Promise<void>
 }

@@ -19,8 +19,8 @@ export type AuditFilter = Partial<Record<Facet, string | undefined>> & {
 }
 
 /** Rows between two ids, both excluded. */
-export type Span = { above: number; below: number }
-export type Part = {
+export type IdRange = { above: number; below: number }
+export type AuditChunk = {
   rows: Stored[]
   /** Where to continue; undefined = no more rows. */
   edge: number | undefined
@@ -61,7 +61,7 @@ const unindexed = (facet: Facet, value: string): Condition =>
  * The range of ids that can contain rows of this time. Only approximate, because clocks are
  * sometimes set back.
  */
-export const spanOf = (db: Db, { since, until }: AuditFilter): Span => {
+export const spanOf = (db: Db, { since, until }: AuditFilter): IdRange => {
   const gone = forgottenThrough(db)
   const first = since === undefined ? undefined : bound(db, 'min', 'at >= ?', since)
   const last = until === undefined ? undefined : bound(db, 'max', 'at < ?', until)
@@ -115,9 +115,9 @@ export type Direction = 'newest' | 'oldest'
 export const searchPart = (
   db: Db,
   filter: AuditFilter,
-  span: Span,
+  span: IdRange,
   { direction, size, most }: { direction: Direction; size: number; most: number },
-): Part => {
+): AuditChunk => {
   const { lead, rest } = leadingFilter(db, filter)
   const order = direction === 'newest' ? 'desc' : 'asc'
   const named = candidates(lead, order)
@@ -126,7 +126,7 @@ export const searchPart = (
     [...(lead?.params ?? []), span.above, span.below, size],
   )
   if (!far || far.edge === null) return { rows: [], edge: undefined }
-  const among: Span =
+  const among: IdRange =
     direction === 'newest'
       ? { above: far.edge - 1, below: span.below }
       : { above: span.above, below: far.edge + 1 }

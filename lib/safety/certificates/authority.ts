@@ -10,7 +10,7 @@ import { exportsOf } from '../../base/exports-of.ts'
 import { type HostNames, PRIVATE_NETWORKS } from './names.ts'
 
 /** A certificate and its private key, both as PEM. */
-export type Pair = { cert: string; key: string }
+export type PemPair = { cert: string; key: string }
 
 const AUTHORITY_DAYS = 3650
 /** Each new certificate brings a browser's warning back. Apple accepts at most 825 days (support.apple.com/103769). */
@@ -59,7 +59,11 @@ type AuthorityOptions = {
 }
 
 /** An authority that clients accept for these domains and for private addresses only. */
-export const createAuthority = async ({ name, domains, now }: AuthorityOptions): Promise<Pair> => {
+export const createAuthority = async ({
+  name,
+  domains,
+  now,
+}: AuthorityOptions): Promise<PemPair> => {
   const x509 = await load()
   const keys = await newKeys()
   const { keyCertSign, cRLSign } = x509.KeyUsageFlags
@@ -81,10 +85,10 @@ export const createAuthority = async ({ name, domains, now }: AuthorityOptions):
 
 /** A server certificate for these names, signed by the authority. */
 export const issueCertificate = async (
-  authority: Pair,
+  authority: PemPair,
   { dns, ips }: HostNames,
   now: number,
-): Promise<Pair> => {
+): Promise<PemPair> => {
   const x509 = await load()
   const keys = await newKeys()
   const issuer = new x509.X509Certificate(authority.cert)

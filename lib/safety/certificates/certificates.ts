@@ -7,13 +7,13 @@ import { AppError } from '../../base/errors.ts'
 import type { Log } from '../../base/log.ts'
 import { createAcmeCertificate } from './acme/acme-certificate.ts'
 import { dnsProvider } from './acme/dns.ts'
-import type { Pair } from './authority.ts'
+import type { PemPair } from './authority.ts'
 import { type CertificateFacts, coversHost, factsOf, problemsOf } from './inspect.ts'
 import { bareHost, isCovered, isLoopbackHost, machineHosts } from './names.ts'
 import { createOwnCertificate } from './own-certificate.ts'
 import { createReachedHosts } from './reached-hosts.ts'
 import { createRenewal } from './renewal.ts'
-import { acmeSource, fileSource, ownSource, type Source } from './sources.ts'
+import { acmeSource, type CertificateSource, fileSource, ownSource } from './sources.ts'
 
 /** `own`: from Jarvis' own authority. `files`: of the owner. `acme`: from Let's Encrypt and others. */
 export type CertificateKind = 'own' | 'files' | 'acme'
@@ -33,7 +33,7 @@ export type HttpsState = {
 export type Certificates = {
   kind: CertificateKind
   /** The certificate in use; undefined while https is off. */
-  current(): Pair | undefined
+  current(): PemPair | undefined
   /** Its own certificate is in use, which also stands in until the first one from an ACME server. */
   isOwn(): boolean
   state(): HttpsState
@@ -49,7 +49,7 @@ export type Certificates = {
   replaceAuthority(): Promise<void>
   /** Tries again at once after a failure. */
   renewNow(): Promise<void>
-  onChange(listener: (pair: Pair | undefined) => void): void
+  onChange(listener: (pair: PemPair | undefined) => void): void
   /** Loads the certificate and looks after it from now on. */
   start(): Promise<void>
   close(): void
@@ -177,8 +177,8 @@ export const configuredHosts = ({
 const configuredSource = (
   options: CertificateOptions,
   folder: string,
-  own: Source,
-): Source | undefined => {
+  own: CertificateSource,
+): CertificateSource | undefined => {
   const { server, clock, secret } = options
   if (server.tls) return fileSource(server.tls)
   if (!server.acme) return undefined

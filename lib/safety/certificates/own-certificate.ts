@@ -5,21 +5,21 @@
 import { X509Certificate } from 'node:crypto'
 import { join } from 'node:path'
 import { days } from '../../base/clock.ts'
-import { createAuthority, issueCertificate, type Pair } from './authority.ts'
+import { createAuthority, issueCertificate, type PemPair } from './authority.ts'
 import { coversHost, factsOf } from './inspect.ts'
 import { hostNames, isCovered } from './names.ts'
 import { readPair, writePair } from './pair-file.ts'
 
 /** `domains`: where it may issue certificates. */
-export type Authority = Pair & { domains: string[] }
+export type Authority = PemPair & { domains: string[] }
 
 export type OwnCertificate = {
   /** Undefined before the first start. Throws `conflict` if the file is damaged. */
   authority(): Authority | undefined
   /** The certificate for these hosts; makes the authority and a new certificate if necessary. */
-  ensure(hosts: readonly string[]): Promise<Pair>
+  ensure(hosts: readonly string[]): Promise<PemPair>
   /** Starts over with a new authority, which no device trusts yet. */
-  replace(hosts: readonly string[]): Promise<Pair>
+  replace(hosts: readonly string[]): Promise<PemPair>
 }
 
 type Options = {
@@ -47,12 +47,12 @@ export const createOwnCertificate = ({ folder, now, machine }: Options): OwnCert
     writePair(authorityFile, pair, { domains: domains.join(' ') })
     return { ...pair, domains }
   }
-  const issue = async (signer: Authority, hosts: readonly string[]): Promise<Pair> => {
+  const issue = async (signer: Authority, hosts: readonly string[]): Promise<PemPair> => {
     const pair = await issueCertificate(signer, hostNames(hosts), now())
     writePair(serverFile, pair)
     return pair
   }
-  const usable = (): Pair | undefined => {
+  const usable = (): PemPair | undefined => {
     try {
       return readPair(serverFile)
     } catch {
@@ -81,7 +81,7 @@ export const createOwnCertificate = ({ folder, now, machine }: Options): OwnCert
   }
 }
 
-const isGood = (pair: Pair, signer: Pair, hosts: readonly string[], now: number): boolean => {
+const isGood = (pair: PemPair, signer: PemPair, hosts: readonly string[], now: number): boolean => {
   const { names, validFrom, validTo } = factsOf(pair.cert)
   const issuer = new X509Certificate(signer.cert)
   const isSigned = new X509Certificate(pair.cert).verify(issuer.publicKey)

@@ -4,10 +4,10 @@ import { mkdirSync, readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { AppError } from '../../base/errors.ts'
 import { writePrivateFile } from '../../base/private-file.ts'
-import type { Pair } from './authority.ts'
+import type { PemPair } from './authority.ts'
 
 /** Notes stand before the first block, which programs that read PEM skip. */
-export type PairFile = Pair & { notes: Record<string, string> }
+export type PairFile = PemPair & { notes: Record<string, string> }
 
 const KEY = /-----BEGIN PRIVATE KEY-----[\s\S]+?-----END PRIVATE KEY-----\n?/
 const CHAIN = /-----BEGIN CERTIFICATE-----[\s\S]+-----END CERTIFICATE-----\n?/
@@ -32,7 +32,7 @@ export const readPair = (path: string): PairFile | undefined => {
 
 export const writePair = (
   path: string,
-  { cert, key }: Pair,
+  { cert, key }: PemPair,
   notes: Record<string, string> = {},
 ) => {
   const lines = Object.entries(notes).map(([name, value]) => `${name}: ${value}\n`)

@@ -1,29 +1,29 @@
 /** Looks after the served certificate: renews it while the server runs, and tells who serves it. */
 import { type Clock, minutes } from '../../base/clock.ts'
 import type { Log } from '../../base/log.ts'
-import type { Pair } from './authority.ts'
+import type { PemPair } from './authority.ts'
 import { factsOf } from './inspect.ts'
-import type { Source } from './sources.ts'
+import type { CertificateSource } from './sources.ts'
 
 export type Renewal = {
   /** The certificate in use. */
-  served(): Pair | undefined
+  served(): PemPair | undefined
   /** Checks now; `now` also repeats an attempt that failed lately. */
   look(how?: { now?: boolean }): Promise<void>
   /** Called with each new certificate, and with undefined when https is switched off. */
-  onChange(listener: (pair: Pair | undefined) => void): void
+  onChange(listener: (pair: PemPair | undefined) => void): void
   /** Checks every minute from now on. */
   start(): void
   close(): void
 }
 
-type Options = { source: Source; clock: Clock; log: Log }
+type Options = { source: CertificateSource; clock: Clock; log: Log }
 
 const LOOK_EVERY_MS = minutes(1)
 
 export const createRenewal = ({ source, clock, log }: Options): Renewal => {
-  const listeners: ((pair: Pair | undefined) => void)[] = []
-  let served: Pair | undefined
+  const listeners: ((pair: PemPair | undefined) => void)[] = []
+  let served: PemPair | undefined
   let problem: string | undefined
   let isClosed = false
   let cancel = () => {}

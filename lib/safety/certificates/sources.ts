@@ -3,19 +3,22 @@ import { statSync } from 'node:fs'
 import { readTls, type TlsFiles } from '../../base/config/tls.ts'
 import { errorText, toAppError } from '../../base/errors.ts'
 import type { AcmeCertificate } from './acme/acme-certificate.ts'
-import type { Pair } from './authority.ts'
+import type { PemPair } from './authority.ts'
 import type { OwnCertificate } from './own-certificate.ts'
 
-export type Source = {
-  current(): Pair | undefined
+export type CertificateSource = {
+  current(): PemPair | undefined
   /** Renews or reads it again if necessary. Never throws; `problem` has the reason of a failure. */
   renew(how?: { now?: boolean }): Promise<void>
   problem(): string | undefined
 }
 
 /** `hosts`: what the certificate has to cover now; undefined while https is off. */
-export const ownSource = (own: OwnCertificate, hosts: () => string[] | undefined): Source => {
-  let pair: Pair | undefined
+export const ownSource = (
+  own: OwnCertificate,
+  hosts: () => string[] | undefined,
+): CertificateSource => {
+  let pair: PemPair | undefined
   let problem: string | undefined
   return {
     current: () => pair,
@@ -33,8 +36,8 @@ export const ownSource = (own: OwnCertificate, hosts: () => string[] | undefined
 }
 
 /** The owner's files. If a changed one cannot be used, the last good certificate stays. */
-export const fileSource = (files: TlsFiles): Source => {
-  let pair: Pair | undefined
+export const fileSource = (files: TlsFiles): CertificateSource => {
+  let pair: PemPair | undefined
   let problem: string | undefined
   let seen = ''
   return {
@@ -58,7 +61,10 @@ const changedAt = (path: string): string => {
 }
 
 /** Without any certificate, nobody could log in to see why the first order fails. */
-export const acmeSource = (acme: AcmeCertificate, meanwhile: Source): Source => ({
+export const acmeSource = (
+  acme: AcmeCertificate,
+  meanwhile: CertificateSource,
+): CertificateSource => ({
   current: () => acme.current() ?? meanwhile.current(),
   renew: acme.renew,
   problem() {

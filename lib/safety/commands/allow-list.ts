@@ -20,9 +20,9 @@ import { shell } from './allowed/shell.ts'
 import { storage } from './allowed/storage.ts'
 import { system } from './allowed/system.ts'
 import { text } from './allowed/text.ts'
-import { type CompiledRule, compileRule, type ParsedArguments, type Rule } from './rule.ts'
+import { type CommandRule, type CompiledRule, compileRule, type ParsedArguments } from './rule.ts'
 
-export const rules: readonly Rule[] = [
+export const rules: readonly CommandRule[] = [
   ...proxmox,
   ...guests,
   ...guestSettings,
@@ -43,7 +43,7 @@ export const rules: readonly Rule[] = [
   ...changes,
 ]
 
-export type MatchedRule = { rule: Rule; given: ParsedArguments }
+export type MatchedRule = { rule: CommandRule; given: ParsedArguments }
 
 export type AllowList = {
   /** The rule with the lowest tier that allows these arguments. */
@@ -51,7 +51,7 @@ export type AllowList = {
   size: number
 }
 
-export const createAllowList = (all: readonly Rule[] = rules): AllowList => {
+export const createAllowList = (all: readonly CommandRule[] = rules): AllowList => {
   const byProgram = lazy(() => compileByProgram(all))
   return {
     size: all.length,
@@ -65,7 +65,7 @@ export const createAllowList = (all: readonly Rule[] = rules): AllowList => {
   }
 }
 
-const compileByProgram = (all: readonly Rule[]) => {
+const compileByProgram = (all: readonly CommandRule[]) => {
   const byProgram = new Map<string, CompiledRule[]>()
   for (const rule of all) {
     const compiled = compileRule(rule)

@@ -2,7 +2,7 @@
  * A password in the arguments of a process is masked by the words around it. A filter that takes lines
  * apart could remove those words, so such a pipe needs an approval.
  */
-import type { Step } from './syntax.ts'
+import type { CommandStep } from './syntax.ts'
 
 /** Programs that print the arguments of processes, and when; tested against their own arguments. */
 const LISTS: Record<string, (args: string) => boolean> = {
@@ -36,12 +36,12 @@ const WHOLE_LINES: Record<string, (args: string) => boolean> = {
   wc: () => true,
 }
 
-const isIn = (table: typeof LISTS, { args }: Step): boolean => {
+const isIn = (table: typeof LISTS, { args }: CommandStep): boolean => {
   const [program = '', ...rest] = args.map(({ value }) => value)
   return Object.hasOwn(table, program) && table[program]!(rest.join(' '))
 }
 
-export const cutsArgumentLists = (steps: readonly Step[]): boolean => {
+export const cutsArgumentLists = (steps: readonly CommandStep[]): boolean => {
   const list = steps.findIndex((step) => isIn(LISTS, step))
   return list >= 0 && !steps.slice(list + 1).every((step) => isIn(WHOLE_LINES, step))
 }

@@ -11,16 +11,16 @@ import { type AllowList, createAllowList, type MatchedRule, rules } from './allo
 import { cutsArgumentLists } from './argument-lists.ts'
 import type { DestroyedGuest } from './destroys-guest.ts'
 import { environmentFilter, withoutDoubleFilters } from './environment-filter.ts'
-import { findForbidden, type Place } from './forbidden/forbidden.ts'
+import { type CommandLocation, findForbidden } from './forbidden/forbidden.ts'
 import { canExpand } from './listable-files.ts'
 import { accessForPath } from './path-access.ts'
 import { PERSON_ONLY, refused, SIMPLIFY } from './refusal.ts'
-import type { Access, Rule, ShellTarget } from './rule.ts'
-import { type Arg, parseLine, plainArg, rebuildLine, type Step } from './syntax.ts'
+import type { CommandRule, SandboxAccess, ShellTarget } from './rule.ts'
+import { type Arg, type CommandStep, parseLine, plainArg, rebuildLine } from './syntax.ts'
 import { decideUnlisted } from './unlisted-command.ts'
 
 /** A step that a rule allows, with what the sandbox must leave to it. */
-export type AllowedStep = Step & { access: readonly Access[] }
+export type AllowedStep = CommandStep & { access: readonly SandboxAccess[] }
 
 export type CommandDecision = {
   tier: Tier
@@ -43,7 +43,7 @@ export type CommandDecision = {
 
 export type CommandPolicy = {
   /** Never throws. The same text always gets the same decision. `place`: a node, unless said. */
-  judge(text: string, place?: Place): CommandDecision
+  judge(text: string, place?: CommandLocation): CommandDecision
   /** Checks every rule against its own examples. If one fails, all commands are refused. */
   check(): void
   /** Number of programs and sub-commands in the allow-list. */
@@ -51,10 +51,10 @@ export type CommandPolicy = {
 }
 
 /** `check` takes about 0.3 s right after the start, so it is a separate call. */
-export const createCommandPolicy = (given?: readonly Rule[]): CommandPolicy => {
+export const createCommandPolicy = (given?: readonly CommandRule[]): CommandPolicy => {
   const allowList = lazy(() => createAllowList(given ?? rules))
   let wrong: AppError | undefined
-  const judge = (text: string, place: Place = 'node') =>
+  const judge = (text: string, place: CommandLocation = 'node') =>
     wrong
       ? refused('RED', 'table', wrong.message, wrong.next!)
       : decideLine(allowList(), String(text), place)
@@ -73,7 +73,11 @@ export const createCommandPolicy = (given?: readonly Rule[]): CommandPolicy => {
 /** A person cannot read a longer command on an approval card. */
 const MAX_ASKED_CHARACTERS = 300
 
-const decideLine = (allowList: AllowList, text: string, place: Place): CommandDecision => {
+const decideLine = (
+  allowList: AllowList,
+  text: string,
+  place: CommandLocation,
+): CommandDecision => {
   const parsed = parse(text.slice(0, 64 * 1024))
   const shape = parseLine(text, parsed)
   const steps = shape.ok ? shape.steps.map((step) => decideStep(allowList, step)) : []
@@ -109,12 +113,12 @@ const CUTS_ARGUMENTS: Pick<CommandDecision, 'tier' | 'rule' | 'reason'> = {
 }
 
 const allowed = (
-  given: readonly Step[],
+  given: readonly CommandStep[],
   decisions: readonly CommandDecision[],
 ): CommandDecision => {
   const tier = decisions.map((d) => d.tier).reduce(higher)
-  const written = withoutDoubleFilters<Step | AllowedStep>(
-    given.flatMap((step, i): readonly Step[] => decisions[i]!.steps ?? [step]),
+  const written = withoutDoubleFilters<CommandStep | AllowedStep>(
+    given.flatMap((step, i): readonly CommandStep[] => decisions[i]!.steps ?? [step]),
   )
   const steps = written.filter((step): step is AllowedStep => 'access' in step)
   const [only] = written
@@ -129,7 +133,7 @@ const allowed = (
   }
 }
 
-const decideStep = (allowList: AllowList, given: Step): CommandDecision => {
+const decideStep = (allowList: AllowList, given: CommandStep): CommandDecision => {
   const step = { ...given, args: withoutBuiltIn(given.args) }
   const [program, ...rest] = step.args as [Arg, ...Arg[]]
   const words = rest.map((a) => a.value)
@@ -179,7 +183,12 @@ const EXPANSIONS = [2, 3, 4]
  * The shell makes several words of a pattern, and the rule must allow each in its place: of
  * `grep /etc/*`, all but the first are files.
  */
-const takesExpansions = (allowList: AllowList, name: string, args: readonly Arg[], rule: Rule) =>
+const takesExpansions = (
+  allowList: AllowList,
+  name: string,
+  args: readonly Arg[],
+  rule: CommandRule,
+) =>
   !args.some(({ glob }) => glob) ||
   EXPANSIONS.every((count) => {
     const words = args.flatMap(({ glob, value }) => Array<string>(glob ? count : 1).fill(value))
@@ -188,7 +197,7 @@ const takesExpansions = (allowList: AllowList, name: string, args: readonly Arg[
 
 /** Outside the sandbox, a program gets exactly the arguments that its rule has written. */
 const accessOf = (
-  { args }: Step,
+  { args }: CommandStep,
   { rule, given }: MatchedRule,
 ): Pick<AllowedStep, 'access' | 'args'> => {
   const own = typeof rule.access === 'function' ? rule.access(given) : (rule.access ?? [])
@@ -216,7 +225,7 @@ const withoutBuiltIn = (args: Arg[]): Arg[] => {
 
 /** As in the execpolicy of Codex, every rule has examples that prove it. */
 const contradictions = (
-  all: readonly Rule[],
+  all: readonly CommandRule[],
   judge: (text: string) => CommandDecision,
 ): AppError | undefined => {
   const wrong = all.flatMap((rule) => [

@@ -1,7 +1,7 @@
 /** Helpers for read-only rules. */
-import type { Rule } from './rule.ts'
+import type { CommandRule } from './rule.ts'
 
-type Rest = Partial<Omit<Rule, 'name' | 'tier' | 'flags' | 'operands'>>
+type Rest = Partial<Omit<CommandRule, 'name' | 'tier' | 'flags' | 'operands'>>
 
 /** A GREEN rule: name, flags, operands, examples that match and examples that must not. */
 export const readOnly = (
@@ -11,7 +11,7 @@ export const readOnly = (
   match: readonly string[],
   notMatch: readonly string[] = [],
   rest: Rest = {},
-): Rule => ({ name, tier: 'GREEN', flags, operands, match, notMatch, ...rest })
+): CommandRule => ({ name, tier: 'GREEN', flags, operands, match, notMatch, ...rest })
 
 /** The same, for programs that work only as root. */
 export const rootOnly: typeof readOnly = (name, flags, operands, match, notMatch, rest) =>

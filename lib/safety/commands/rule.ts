@@ -11,7 +11,7 @@ import { type ArgumentCheck, argumentType } from './argument-types.ts'
  * of the `cluster`, or a Linux capability. `root`: the program works only as root, so it runs
  * outside the sandbox, with arguments in a fixed notation.
  */
-export type Access =
+export type SandboxAccess =
   | 'network'
   | 'ipc'
   | 'services'
@@ -25,7 +25,7 @@ export type Access =
   | 'syslog'
   | 'root'
 
-export type Rule = {
+export type CommandRule = {
   /** The program with its sub-commands: `zfs list`. */
   name: string
   tier: Tier
@@ -48,7 +48,10 @@ export type Rule = {
   /** At least one of these flags is required. */
   needs?: string | undefined
   /** What the program needs beyond public files. Default: nothing, so the sandbox hides the rest. */
-  access?: readonly Access[] | ((parsed: ParsedArguments) => readonly Access[]) | undefined
+  access?:
+    | readonly SandboxAccess[]
+    | ((parsed: ParsedArguments) => readonly SandboxAccess[])
+    | undefined
   /** A check that the notation cannot express. */
   check?: ((parsed: ParsedArguments) => boolean) | undefined
   /**
@@ -87,7 +90,7 @@ type GivenFlag = ParsedArguments['flags'][number]
 type Operand = { kind: ArgumentCheck; repeat: '' | '?' | '*' | '+' }
 
 export type CompiledRule = {
-  rule: Rule
+  rule: CommandRule
   program: string
   sub: readonly string[]
   /** Returns the parsed arguments if the rule allows them. */
@@ -95,7 +98,7 @@ export type CompiledRule = {
 }
 
 /** Parses the notation of a rule. Throws for an unknown argument type. */
-export const compileRule = (rule: Rule): CompiledRule => {
+export const compileRule = (rule: CommandRule): CompiledRule => {
   const [program = '', ...sub] = rule.name.split(' ')
   const flags = readFlags(rule.flags ?? '')
   const operands = readOperands(rule.operands ?? '')

@@ -24,7 +24,7 @@ export type Arg = {
 
 export type Operator = '' | '|' | '&&' | '||' | ';'
 
-export type Step = {
+export type CommandStep = {
   /** The operator before it. Empty for the first command. */
   operator: Operator
   args: Arg[]
@@ -32,7 +32,7 @@ export type Step = {
   redirects: string[]
 }
 
-export type ParsedLine = { ok: true; steps: Step[] } | { ok: false; why: string }
+export type ParsedLine = { ok: true; steps: CommandStep[] } | { ok: false; why: string }
 
 /** Longer lines are scripts. */
 export const MAX_CHARACTERS = 4096
@@ -42,7 +42,7 @@ export const MAX_COMMANDS = 12
 export const parseLine = (text: string, parsed: ParsedScript = parse(text)): ParsedLine => {
   const why = textError(text)
   if (why) return { ok: false, why }
-  const steps: Step[] = []
+  const steps: CommandStep[] = []
   const wrong = readScript(parsed, steps) ?? findComment(text, parsed)
   if (wrong) return { ok: false, why: wrong }
   if (steps.length === 0) return { ok: false, why: 'it contains no command' }
@@ -58,7 +58,7 @@ const textError = (text: string): string | undefined => {
 }
 
 /** Each script reports its own errors. Nested scripts are refused anyway. */
-const readScript = (script: ParsedScript, steps: Step[]): string | undefined => {
+const readScript = (script: ParsedScript, steps: CommandStep[]): string | undefined => {
   if (script.errors && script.errors.length > 0) return 'it is not a complete command'
   if (script.shebang !== undefined) return 'it is a script'
   for (const { command, background } of script.commands) {
@@ -77,7 +77,7 @@ const readChain = (
   nodes: readonly PipelineNode[],
   operators: readonly ('&&' | '||')[],
   first: Operator,
-  steps: Step[],
+  steps: CommandStep[],
 ): string | undefined => {
   for (const [i, node] of nodes.entries()) {
     const wrong = readPipeline(node, i === 0 ? first : operators[i - 1]!, steps)
@@ -89,7 +89,7 @@ const readChain = (
 const readPipeline = (
   node: PipelineNode,
   operator: Operator,
-  steps: Step[],
+  steps: CommandStep[],
 ): string | undefined => {
   if (node.type !== 'Pipeline') return readCommand(node, operator, steps)
   if (node.prefixes.length > 0) return 'it begins with ! or time'
@@ -101,7 +101,11 @@ const readPipeline = (
   return undefined
 }
 
-const readCommand = (node: CommandNode, operator: Operator, steps: Step[]): string | undefined => {
+const readCommand = (
+  node: CommandNode,
+  operator: Operator,
+  steps: CommandStep[],
+): string | undefined => {
   if (node.type !== 'Command') return `it contains ${SYNTAX_NAMES[node.type] ?? 'shell syntax'}`
   if (!node.name || node.prefix.length > 0)
     return 'there is a variable or a redirection before the program'
@@ -201,7 +205,7 @@ export const serialise = (argv: readonly string[]): string => argv.map(quote).jo
 /**
  * The line to run. Every word is quoted, so that a parsing mistake can only affect one argument.
  */
-export const rebuildLine = (steps: readonly Step[]): string =>
+export const rebuildLine = (steps: readonly CommandStep[]): string =>
   steps
     .map(({ operator, args, redirects }) => {
       const line = [...args.map((a) => a.written), ...redirects].join(' ')

@@ -4,15 +4,15 @@
  */
 import { lookup as lookUp } from 'node:dns/promises'
 import { BlockList, isIP } from 'node:net'
-import type { Place } from '../../base/address.ts'
+import type { HostAndPort } from '../../base/address.ts'
 import { AppError } from '../../base/errors.ts'
 import { clean } from '../../base/log.ts'
 import { placeOf } from '../../cluster/proxmox/tls.ts'
 
 /** Resolves a host name to all its addresses. */
-export type Lookup = (host: string) => Promise<string[]>
+export type HostResolver = (host: string) => Promise<string[]>
 
-const systemLookup: Lookup = async (host) =>
+const systemLookup: HostResolver = async (host) =>
   (await lookUp(host, { all: true })).map(({ address }) => address)
 
 /**
@@ -52,8 +52,8 @@ const NAME = /^[a-z0-9_]([a-z0-9_-]{0,62})(\.[a-z0-9_]([a-z0-9_-]{0,62}))*\.?$/i
  */
 export const demandNode = async (
   address: string,
-  lookup: Lookup = systemLookup,
-): Promise<Place> => {
+  lookup: HostResolver = systemLookup,
+): Promise<HostAndPort> => {
   const place = placeOf(address)
   const { host, port } = place
   if (!isIP(host) && !NAME.test(host))
@@ -72,7 +72,7 @@ export const demandNode = async (
   return place
 }
 
-const resolve = async (host: string, lookup: Lookup): Promise<string[]> => {
+const resolve = async (host: string, lookup: HostResolver): Promise<string[]> => {
   try {
     return await lookup(host)
   } catch (cause) {

@@ -18,23 +18,23 @@ import type { AuditLog } from '../../safety/audit/audit-log.ts'
 import type { SecretInfo, Secrets } from '../../safety/secrets/secrets.ts'
 
 /** The password of an existing account; the name can be left out if there is only one. */
-export type Proof = { name?: string | undefined; password: string }
+export type PasswordProof = { name?: string | undefined; password: string }
 
 export type NewToken = {
   name: string
   scope: Scope
   expiresAt?: number | undefined
   /** A token with the scope admin needs it. Without it, a token shares the limits of the command line. */
-  proof?: Proof | undefined
+  proof?: PasswordProof | undefined
 }
-export type NewAccount = {
+export type AccountRequest = {
   name: string
   password: string
   role?: Scope | undefined
   /** Without it, the account approves nothing for 24 hours. */
-  proof?: Proof | undefined
+  proof?: PasswordProof | undefined
 }
-export type NewPassword = Omit<NewAccount, 'role'>
+export type NewPassword = Omit<AccountRequest, 'role'>
 
 /** The proof is the password of that account, or of an admin. */
 export type LostFactor = { name: string; proof: { name: string; password: string } }
@@ -51,11 +51,11 @@ export type Admin = {
   revokeToken(idOrName: string): Promise<Key>
   listAccounts(): Promise<Account[]>
   /** Throws `unauthorized` for a wrong proof, and `forbidden` if it is not that of an admin. */
-  addAccount(request: NewAccount): Promise<ChangedAccount>
+  addAccount(request: AccountRequest): Promise<ChangedAccount>
   /** The proof is that of the account itself or of an admin. */
   setPassword(request: NewPassword): Promise<ChangedAccount>
   /** Also ends its sessions and revokes its keys. Throws `conflict` for the last admin. */
-  removeAccount(request: { name: string; proof: Proof }): Promise<Account>
+  removeAccount(request: { name: string; proof: PasswordProof }): Promise<Account>
   removeLostFactor(request: LostFactor): Promise<Account>
   listSecrets(): Promise<SecretInfo[]>
   setSecret(request: NewSecret): Promise<void>
@@ -89,7 +89,7 @@ export const createAdmin = ({ auth, auditLog, db, config, secrets, bus }: Option
     auditLog.write({ who, kind, from: 'local', what, args, verdict: 'run', outcome: 'ok' })
     return result
   }
-  const personBy = async (proof: Proof | undefined): Promise<Proven | undefined> => {
+  const personBy = async (proof: PasswordProof | undefined): Promise<Proven | undefined> => {
     if (!proof) return undefined
     const person = await auth.logins.prove({ ...proof, from: 'local' })
     if (!person.isConfirmed) throw unconfirmedLogin()

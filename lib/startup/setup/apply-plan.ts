@@ -2,16 +2,16 @@
 
 import type { Token, TokenRole } from '../../base/config/connections.ts'
 import { AppError, toAppError } from '../../base/errors.ts'
-import type { Session } from './first-connection.ts'
-import { readExistingAccess, type Step } from './plan.ts'
+import type { SetupSession } from './first-connection.ts'
+import { readExistingAccess, type SetupStep } from './plan.ts'
 
 export type RoleToken = Token & { roles: TokenRole[] }
 
 /** Returns the new tokens. Throws `failed` with the failed command and the ones still to do. */
 export const applyPlan = async (
-  session: Session,
-  steps: Step[],
-  onStep?: (step: Step) => void,
+  session: SetupSession,
+  steps: SetupStep[],
+  onStep?: (step: SetupStep) => void,
 ): Promise<RoleToken[]> => {
   const tokens: RoleToken[] = []
   for (const [index, step] of steps.entries()) {
@@ -34,14 +34,14 @@ const secretOf = (answer: { value?: string } | null): string => {
   return answer.value
 }
 
-const planError = (cause: AppError, remaining: Step[]) =>
+const planError = (cause: AppError, remaining: SetupStep[]) =>
   new AppError('failed', `${cause.message}\nThe command that failed: ${remaining[0]!.command}`, {
     cause,
     next: `${cause.next ?? ''}\nStill to do:\n${remaining.map((s) => `  ${s.command}`).join('\n')}`.trim(),
   })
 
 /** Deletes the tokens, users, roles and pools that these steps create. Returns whether all are gone. */
-export const undoSteps = async (session: Session, steps: Step[]): Promise<boolean> => {
+export const undoSteps = async (session: SetupSession, steps: SetupStep[]): Promise<boolean> => {
   try {
     const { tokens, users, roles, pools } = await readExistingAccess(session)
     for (const { call, token } of [...steps].reverse()) {

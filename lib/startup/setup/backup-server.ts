@@ -3,17 +3,21 @@ import type { Clock } from '../../base/clock.ts'
 import type { Token } from '../../base/config/connections.ts'
 import { AppError } from '../../base/errors.ts'
 import { tokenUser } from '../../base/token-id.ts'
-import { createPbs, type Pbs, type Target } from '../../cluster/pbs/client.ts'
-import { type Grant, type Role, roles } from '../../cluster/pbs/rights.ts'
+import { createPbs, type Pbs, type PbsTarget } from '../../cluster/pbs/client.ts'
+import { type PbsGrant, type PbsRole, roles } from '../../cluster/pbs/rights.ts'
 import { filled, row, rows } from '../../cluster/proxmox/decode.ts'
-import { type Params, path } from '../../cluster/proxmox/path.ts'
+import { type ProxmoxParams, path } from '../../cluster/proxmox/path.ts'
 
 type Account = { user: string; password: string; askOtp(): Promise<string> }
 
-export const logInToPbs = async (target: Target, account: Account, clock: Clock): Promise<Pbs> => {
+export const logInToPbs = async (
+  target: PbsTarget,
+  account: Account,
+  clock: Clock,
+): Promise<Pbs> => {
   const { user, password, askOtp } = account
   const anonymous = createPbs(target, {}, clock)
-  const ticketFor = async (params: Params) =>
+  const ticketFor = async (params: ProxmoxParams) =>
     row(await anonymous.call('POST', '/access/ticket', { username: user, ...params }))
   try {
     let answer = await ticketFor({ password })
@@ -39,15 +43,15 @@ export const logInToPbs = async (target: Target, account: Account, clock: Clock)
   }
 }
 
-const grantsOf = (wanted: readonly Role[]): Grant[] =>
+const grantsOf = (wanted: readonly PbsRole[]): PbsGrant[] =>
   [...new Set(['audit' as const, ...wanted])].flatMap(
-    (role): readonly Grant[] => roles[role].grants,
+    (role): readonly PbsGrant[] => roles[role].grants,
   )
 
 const nameOfToken = (id: string): string => id.slice(id.lastIndexOf('!') + 1)
 
 /** A token has only what both it and its user were granted. */
-export const commandsFor = (id: string, wanted: readonly Role[]): string[] =>
+export const commandsFor = (id: string, wanted: readonly PbsRole[]): string[] =>
   [
     `user create ${tokenUser(id)}`,
     `user generate-token ${tokenUser(id)} ${nameOfToken(id)}`,
@@ -67,7 +71,7 @@ export const findToken = async (pbs: Pbs, id: string) => {
 export const createToken = async (
   pbs: Pbs,
   id: string,
-  wanted: readonly Role[],
+  wanted: readonly PbsRole[],
 ): Promise<Token> => {
   const user = tokenUser(id)
   const address = path`/access/users/${user}/token/${nameOfToken(id)}`

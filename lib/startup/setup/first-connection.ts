@@ -3,11 +3,11 @@
  * The login is a token, or a ticket from a password that is used once and never stored.
  */
 
-import type { Place } from '../../base/address.ts'
+import type { HostAndPort } from '../../base/address.ts'
 import type { Clock } from '../../base/clock.ts'
 import type { Token } from '../../base/config/connections.ts'
 import { AppError } from '../../base/errors.ts'
-import { type Call, errorOf, type Method } from '../../cluster/proxmox/errors.ts'
+import { errorOf, type Method, type ProxmoxCall } from '../../cluster/proxmox/errors.ts'
 import { formatPlace, type Trust } from '../../cluster/proxmox/tls.ts'
 import { createLine } from '../../cluster/proxmox/transport.ts'
 
@@ -15,18 +15,18 @@ import { createLine } from '../../cluster/proxmox/transport.ts'
 const READ_MS = 8000
 const WRITE_MS = 15_000
 
-export type Params = Record<string, string | number | boolean | undefined>
+export type SetupParams = Record<string, string | number | boolean | undefined>
 
-export type Session = {
+export type SetupSession = {
   /** `root@pam`, or the id of a token. */
   user: string
   clock: Clock
-  call<T>(method: Method, path: string, params?: Params): Promise<T>
+  call<T>(method: Method, path: string, params?: SetupParams): Promise<T>
   close(): void
 }
 
 export type SessionOptions = {
-  place: Place
+  place: HostAndPort
   trust: Trust
   clock: Clock
   /**
@@ -42,10 +42,10 @@ export type SessionOptions = {
 export const loginByPassword = async (
   options: SessionOptions,
   { user, password, otp }: { user: string; password: string; otp?: string | undefined },
-): Promise<Session> => {
+): Promise<SetupSession> => {
   const connection = openConnection(options)
   try {
-    const requestTicket = (params: Params) =>
+    const requestTicket = (params: SetupParams) =>
       exchange<Ticket>(connection, options.place, 'POST', '/access/ticket', params, {})
     let answer = await requestTicket({ username: user, password })
     if (answer.NeedTFA || answer.ticket.startsWith('PVE:!tfa!')) {
@@ -76,7 +76,7 @@ type Ticket = {
 }
 
 /** Uses a token. Sends nothing before the first call. */
-export const loginByToken = (options: SessionOptions, token: Token): Session =>
+export const loginByToken = (options: SessionOptions, token: Token): SetupSession =>
   sessionOf(
     openConnection(options),
     options,
@@ -96,7 +96,7 @@ const sessionOf = (
   user: string,
   headers: Record<string, string>,
   token?: Token,
-): Session => ({
+): SetupSession => ({
   user,
   clock,
   call: (method, path, params = {}) => {
@@ -107,10 +107,10 @@ const sessionOf = (
 
 const exchange = async <T>(
   connection: Connection,
-  place: Place,
+  place: HostAndPort,
   method: Method,
   path: string,
-  params: Params,
+  params: SetupParams,
   headers: Record<string, string>,
   token?: Token,
 ): Promise<T> => {
@@ -132,13 +132,13 @@ const exchange = async <T>(
     })
   }
   const { answer } = reply
-  const call: Call = { method, path, host, role: 'audit', token }
+  const call: ProxmoxCall = { method, path, host, role: 'audit', token }
   if (answer.status !== 200 || answer.json === undefined) throw errorOf(call, answer)
   return (answer.json as { data: T }).data
 }
 
 /** Proxmox refuses `true` in a form with 400 (pve-common JSONSchema.pm); booleans are 0 and 1. */
-const formOf = (params: Params): string => {
+const formOf = (params: SetupParams): string => {
   const form = new URLSearchParams()
   for (const [name, value] of Object.entries(params))
     if (value !== undefined)

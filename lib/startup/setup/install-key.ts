@@ -6,7 +6,7 @@ import { type Clock, seconds } from '../../base/clock.ts'
 import type { SshHost } from '../../base/config/connections.ts'
 import { AppError } from '../../base/errors.ts'
 import { quote } from '../../cluster/ssh/command.ts'
-import type { Login } from '../../cluster/ssh/connect.ts'
+import type { ConnectLogin } from '../../cluster/ssh/connect.ts'
 import { type HostKey, hostKeyOf } from '../../cluster/ssh/host-keys.ts'
 import { createIdentity } from '../../cluster/ssh/identity.ts'
 import { buildKeyCommand, COPY_SPARE_KEY } from '../../cluster/ssh/spare-key.ts'
@@ -33,7 +33,7 @@ type Entry = { host: SshHost; hostKey: HostKey; clock: Clock }
 
 const run = async (
   { host, hostKey, clock }: Entry,
-  login: Login,
+  login: ConnectLogin,
   command: string,
   input = '',
 ): Promise<string> => {

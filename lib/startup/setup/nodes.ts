@@ -3,10 +3,10 @@
  * certificate with the one that the cluster knows.
  */
 import { X509Certificate } from 'node:crypto'
-import type { Place } from '../../base/address.ts'
+import type { HostAndPort } from '../../base/address.ts'
 import { messageOf } from '../../base/errors.ts'
 import { formatPlace, type Learned, learnCertificate } from '../../cluster/proxmox/tls.ts'
-import type { Session } from './first-connection.ts'
+import type { SetupSession } from './first-connection.ts'
 
 export type FoundNode = {
   name: string
@@ -48,8 +48,8 @@ type StatusRow = {
  * Reads the nodes of the cluster, the local one first, and the certificate of each node that is on.
  */
 export const findNodes = async (
-  session: Session,
-  entry: Place,
+  session: SetupSession,
+  entry: HostAndPort,
   readCertificate: (address: string) => Promise<Learned> = learnCertificate,
 ): Promise<FoundCluster> => {
   const rows = await session.call<StatusRow[]>('GET', '/cluster/status')
@@ -81,7 +81,7 @@ export const findNodes = async (
 const compare = (a: string, b: string) => (a < b ? -1 : a > b ? 1 : 0)
 
 /** Other nodes are assumed to use the same port as the first one. */
-const addressOf = (row: StatusRow, entry: Place) =>
+const addressOf = (row: StatusRow, entry: HostAndPort) =>
   formatPlace({ host: row.ip ?? row.name, port: entry.port })
 
 const withoutDefaultPort = (address: string) => address.replace(/:8006$/, '')
@@ -89,13 +89,13 @@ const withoutDefaultPort = (address: string) => address.replace(/:8006$/, '')
 type CertificateRow = { filename: string; pem?: string }
 
 /** The content of `pve-root-ca.pem`, read over the verified connection. */
-const clusterCa = async (session: Session, node: string): Promise<string | undefined> => {
+const clusterCa = async (session: SetupSession, node: string): Promise<string | undefined> => {
   const rows = await session.call<CertificateRow[]>('GET', `/nodes/${node}/certificates/info`)
   return rows.find((r) => r.filename === 'pve-root-ca.pem')?.pem?.trim()
 }
 
 /** Certificate fingerprints from `/nodes`: what the cluster knows about its members. */
-const fingerprintsFromCluster = async (session: Session): Promise<Map<string, string>> => {
+const fingerprintsFromCluster = async (session: SetupSession): Promise<Map<string, string>> => {
   const rows = await session.call<{ node: string; ssl_fingerprint?: string }[]>('GET', '/nodes')
   return new Map(
     rows.flatMap((r) => (r.ssl_fingerprint ? [[r.node, r.ssl_fingerprint] as const] : [])),
@@ -103,7 +103,7 @@ const fingerprintsFromCluster = async (session: Session): Promise<Map<string, st
 }
 
 /** The node option `wakeonlan` is the only place where Proxmox stores a MAC address of a node. */
-const macOf = async (session: Session, node: string): Promise<string | undefined> => {
+const macOf = async (session: SetupSession, node: string): Promise<string | undefined> => {
   const config = await session
     .call<{ wakeonlan?: string }>('GET', `/nodes/${node}/config`)
     .catch(() => undefined)

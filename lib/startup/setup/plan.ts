@@ -8,18 +8,18 @@ import type { TokenRole } from '../../base/config/connections.ts'
 import { AppError } from '../../base/errors.ts'
 import type { Method } from '../../cluster/proxmox/errors.ts'
 import { type StorageConfig, storageConfigs } from '../../cluster/proxmox/storage.ts'
-import type { Version } from '../../cluster/proxmox/types.ts'
+import type { ProxmoxVersion } from '../../cluster/proxmox/types.ts'
 import { RESTORE_POOL } from '../../jobs/backups/restore-pool.ts'
-import type { Params, Session } from './first-connection.ts'
+import type { SetupParams, SetupSession } from './first-connection.ts'
 import { placesFrom } from './options.ts'
 import { defaultPlaces, grantsOf, type Places } from './rights.ts'
 import { type TokenTerms, termsIn } from './token-policy.ts'
 
 /** A command for a root shell and the equivalent API call. */
-export type Step = {
+export type SetupStep = {
   why: string
   command: string
-  call: { method: Method; path: string; params: Params }
+  call: { method: Method; path: string; params: SetupParams }
   /** The step returns the secret of this new token. */
   token?: { id: string; roles: TokenRole[] } | undefined
   /** Id of the existing token that this step deletes. */
@@ -28,7 +28,7 @@ export type Step = {
 
 /** What already exists in Proxmox; see `readExistingAccess`. */
 export type ExistingAccess = {
-  version: Version
+  version: ProxmoxVersion
   roles: Map<string, Set<string>>
   users: Set<string>
   tokens: Set<string>
@@ -55,8 +55,8 @@ export const commentOf = (role: TokenRole): string => `Jarvis: ${role}`
 const aclKey = (path: string, user: string, role: string) => `${path} ${user} ${role}`
 
 /** Reads what exists. The login must be allowed to see users and permissions, as root is. */
-export const readExistingAccess = async (session: Session): Promise<ExistingAccess> => {
-  const get = <T>(path: string, params?: Params) => session.call<T>('GET', path, params)
+export const readExistingAccess = async (session: SetupSession): Promise<ExistingAccess> => {
+  const get = <T>(path: string, params?: SetupParams) => session.call<T>('GET', path, params)
   const version = versionOf(await get<{ version: string }>('/version'))
   const roles = await get<{ roleid: string; privs?: string }[]>('/access/roles')
   const users = await get<UserRow[]>('/access/users', { full: true })
@@ -77,13 +77,13 @@ export const readExistingAccess = async (session: Session): Promise<ExistingAcce
 type UserRow = { userid: string; tokens?: { tokenid: string }[] }
 
 /** Parses `9.2.11`, and `6.2-4` of old releases, into major and minor version. */
-export const versionOf = ({ version }: { version: string }): Version => {
+export const versionOf = ({ version }: { version: string }): ProxmoxVersion => {
   const [major = 0, minor = 0] = version.split(/[.-]/).map(Number)
   return { version, release: `${major}.${minor}`, major, minor }
 }
 
 /** An empty state: plans every step, for people who run the commands themselves. */
-export const nothingExists = (version: Version): ExistingAccess => ({
+export const nothingExists = (version: ProxmoxVersion): ExistingAccess => ({
   version,
   roles: new Map(),
   users: new Set(),
@@ -105,7 +105,7 @@ export const plan = (
   roles: TokenRole[],
   chosen: Places = defaultPlaces,
   tokenName?: string,
-): Step[] => {
+): SetupStep[] => {
   const places = completePlaces(chosen, existing)
   if (existing.version.major < 8)
     throw new AppError('invalid', `Proxmox VE ${existing.version.version} is too old for Jarvis.`, {
@@ -150,10 +150,10 @@ export const step = (
   command: string,
   method: Method,
   path: string,
-  params: Params = {},
-): Step => ({ why, command, call: { method, path, params } })
+  params: SetupParams = {},
+): SetupStep => ({ why, command, call: { method, path, params } })
 
-const poolStep = (existing: ExistingAccess, pool: string, role: TokenRole): Step[] =>
+const poolStep = (existing: ExistingAccess, pool: string, role: TokenRole): SetupStep[] =>
   existing.pools.has(pool)
     ? []
     : [
@@ -169,7 +169,7 @@ const poolStep = (existing: ExistingAccess, pool: string, role: TokenRole): Step
         ),
       ]
 
-const roleSteps = (existing: ExistingAccess, role: TokenRole, places: Places): Step[] =>
+const roleSteps = (existing: ExistingAccess, role: TokenRole, places: Places): SetupStep[] =>
   grantsOf(role, places)
     .flatMap((grant) => grant.roles)
     .flatMap(({ name, privileges }) => {
@@ -199,7 +199,7 @@ const roleSteps = (existing: ExistingAccess, role: TokenRole, places: Places): S
           ]
     })
 
-const userStep = (existing: ExistingAccess, role: TokenRole): Step[] => {
+const userStep = (existing: ExistingAccess, role: TokenRole): SetupStep[] => {
   const userid = userOf(role)
   const comment = commentOf(role)
   return existing.users.has(userid)
@@ -215,7 +215,7 @@ const userStep = (existing: ExistingAccess, role: TokenRole): Step[] => {
       ]
 }
 
-const aclSteps = (existing: ExistingAccess, role: TokenRole, places: Places): Step[] =>
+const aclSteps = (existing: ExistingAccess, role: TokenRole, places: Places): SetupStep[] =>
   grantsOf(role, places).flatMap(({ path, roles }) => {
     const user = userOf(role)
     const missing = roles.filter(({ name }) => !existing.acl.has(aclKey(path, user, name)))
@@ -236,13 +236,13 @@ const aclSteps = (existing: ExistingAccess, role: TokenRole, places: Places): St
  * On release 8 the guest agent answers only users with VM.Monitor, which also allows monitor
  * commands, so it is not requested. Release 9 has VM.GuestAgent.Audit, which is part of PVEAuditor.
  */
-const agentNote = (role: TokenRole, { major }: Version) =>
+const agentNote = (role: TokenRole, { major }: ProxmoxVersion) =>
   role === 'audit' && major < 9
     ? ' (on release 8 the IP addresses of VMs stay hidden: they need VM.Monitor)'
     : ''
 
 /** A token's secret is returned only when it is created, so an existing token is replaced. */
-const tokenSteps = (existing: ExistingAccess, role: TokenRole, id: string): Step[] => {
+const tokenSteps = (existing: ExistingAccess, role: TokenRole, id: string): SetupStep[] => {
   const [user, name] = id.split('!') as [string, string]
   const path = `/access/users/${user}/token/${name}`
   const { expire, isSeparated = false } = existing.tokenTerms
@@ -250,7 +250,7 @@ const tokenSteps = (existing: ExistingAccess, role: TokenRole, id: string): Step
   const until = expire
     ? `; the token policy lets it last until ${new Date(expire * 1000).toISOString().slice(0, 10)}`
     : ''
-  const add: Step = {
+  const add: SetupStep = {
     ...step(
       `the token ${id}, with ${rights}${until}`,
       `pveum user token add ${user} ${name} --privsep ${Number(isSeparated)}${expire ? ` --expire ${expire}` : ''}`,
@@ -261,7 +261,7 @@ const tokenSteps = (existing: ExistingAccess, role: TokenRole, id: string): Step
     token: { id, roles: [role] },
   }
   if (!existing.tokens.has(id)) return [add]
-  const remove: Step = {
+  const remove: SetupStep = {
     ...step(
       'delete the old token: its secret cannot be read again',
       `pveum user token ${deleteWord(existing.version)} ${user} ${name}`,
@@ -279,7 +279,7 @@ const tokenAclSteps = (
   role: TokenRole,
   id: string,
   places: Places,
-): Step[] => {
+): SetupStep[] => {
   if (!tokenTerms.isSeparated) return []
   return grantsOf(role, places).map(({ path, roles }) => {
     const names = roles.map(({ name }) => name).join(',')
@@ -294,4 +294,4 @@ const tokenAclSteps = (
 }
 
 /** The word of `pveum user token` that deletes one. */
-export const deleteWord = ({ major }: Version): string => (major < 9 ? 'remove' : 'delete')
+export const deleteWord = ({ major }: ProxmoxVersion): string => (major < 9 ? 'remove' : 'delete')

@@ -1,18 +1,21 @@
 /** Plans the removal of what `plan.ts` has made in Proxmox. What anything else still uses stays. */
 import { TEMPLATES_ROLE } from '../../cluster/proxmox/grants.ts'
-import type { Session } from './first-connection.ts'
+import type { SetupSession } from './first-connection.ts'
 import { roles } from './options.ts'
-import { commentOf, deleteWord, readExistingAccess, type Step, step, userOf } from './plan.ts'
+import { commentOf, deleteWord, readExistingAccess, type SetupStep, step, userOf } from './plan.ts'
 import { grantsOf } from './rights.ts'
 
 /** `kept` says what stays, and why. */
-export type Removal = { steps: Step[]; kept: string[] }
+export type SetupRemoval = { steps: SetupStep[]; kept: string[] }
 
 /** `own`: the ids of the tokens of this installation. */
-export const planRemoval = async (session: Session, own: readonly string[]): Promise<Removal> => {
+export const planRemoval = async (
+  session: SetupSession,
+  own: readonly string[],
+): Promise<SetupRemoval> => {
   const existing = await readExistingAccess(session)
   const users = roles.map(userOf).filter((user) => existing.users.has(user))
-  const steps: Step[] = []
+  const steps: SetupStep[] = []
   const kept = own
     .filter((id) => existing.tokens.has(id) && !users.includes(id.split('!')[0]!))
     .map((id) => `${id} stays: the set-up has not made it.`)

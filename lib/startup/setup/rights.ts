@@ -107,10 +107,10 @@ export const privilegesOf = (
 }
 
 /** A Proxmox role to grant on a path; `privileges` is undefined for Proxmox's built-in roles. */
-export type Grant = { path: string; roles: { name: string; privileges?: string[] }[] }
+export type RoleGrant = { path: string; roles: { name: string; privileges?: string[] }[] }
 
 /** The Proxmox roles to grant; names and privileges are the same on Proxmox VE 8 and 9. */
-export const grantsOf = (role: TokenRole, places: Places = defaultPlaces): Grant[] => {
+export const grantsOf = (role: TokenRole, places: Places = defaultPlaces): RoleGrant[] => {
   if (role === 'audit')
     return [
       {

@@ -3,7 +3,7 @@ import { accessSync, constants, existsSync, mkdirSync, readFileSync, rmSync } fr
 import { dirname, join, resolve } from 'node:path'
 import { isSeq } from 'yaml'
 import type { ClusterNodeConfig, SiteConfig } from '../../base/config/cluster.ts'
-import { type Config, type Environment, loadConfig } from '../../base/config/config.ts'
+import { type Config, loadConfig, type ProcessVariables } from '../../base/config/config.ts'
 import { siteId, siteName } from '../../base/config/schema.ts'
 import { siteEntries, siteReferences } from '../../base/config/sites.ts'
 import { readConfigFile } from '../../base/config/yaml-file.ts'
@@ -30,9 +30,9 @@ import { rememberRemoved } from './removed-sites.ts'
 import { writeConfig } from './write-config.ts'
 
 /** `env` may hold secrets that the file leaves out. */
-export type SiteFile = { file: string; root: string; env: Environment }
+export type SiteFile = { file: string; root: string; env: ProcessVariables }
 
-export const envFor = ({ file, env }: Omit<SiteFile, 'root'>): Environment => ({
+export const envFor = ({ file, env }: Omit<SiteFile, 'root'>): ProcessVariables => ({
   ...env,
   JARVIS_CONFIG: file,
   JARVIS_LAB: undefined,

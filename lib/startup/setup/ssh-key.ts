@@ -6,7 +6,7 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import type { Client, ParsedKey } from 'ssh2'
-import type { Place } from '../../base/address.ts'
+import type { HostAndPort } from '../../base/address.ts'
 import { isUserName } from '../../base/address.ts'
 import { type Clock, seconds } from '../../base/clock.ts'
 import type { Config } from '../../base/config/config.ts'
@@ -14,7 +14,7 @@ import type { IdentityConfig, SshHost } from '../../base/config/connections.ts'
 import { AppError, toAppError } from '../../base/errors.ts'
 import type { SiteId } from '../../base/sites.ts'
 import { placeOf } from '../../cluster/proxmox/tls.ts'
-import { connect, type Login, readHostKey } from '../../cluster/ssh/connect.ts'
+import { type ConnectLogin, connect, readHostKey } from '../../cluster/ssh/connect.ts'
 import { generateKey } from '../../cluster/ssh/generate-key.ts'
 import type { HostKey, PinnedKey } from '../../cluster/ssh/host-keys.ts'
 import { createIdentity } from '../../cluster/ssh/identity.ts'
@@ -135,7 +135,7 @@ export const keyFileFrom = (configFile: string, keyFile: string): string => {
 }
 
 export const hostOf = ({ name, address }: FoundNode, { user, port }: SshLogin): SshHost => {
-  const { host }: Place = placeOf(address)
+  const { host }: HostAndPort = placeOf(address)
   return { name, aliases: [], address: host, port, user }
 }
 
@@ -158,7 +158,7 @@ const pinOf = (host: SshHost, key: HostKey): PinnedKey => ({
 export const connectTo = (
   host: SshHost,
   key: HostKey,
-  identity: Login,
+  identity: ConnectLogin,
   clock: Clock,
 ): Promise<Client> =>
   connect({ host, identity, pinned: () => pinOf(host, key), clock, limits: LIMITS })

@@ -14,7 +14,7 @@ import {
   type RequiredPrivilege,
 } from './rights.ts'
 
-export type Missing = RequiredPrivilege & {
+export type LackingPrivilege = RequiredPrivilege & {
   role: TokenRole
   /** Granted on some paths below only: lists would be incomplete without an error from Proxmox. */
   partly: boolean
@@ -29,7 +29,7 @@ export const checkToken = async (
   options: SessionOptions,
   token: RoleToken,
   places?: Places,
-): Promise<Missing[]> => {
+): Promise<LackingPrivilege[]> => {
   const session = loginByToken(options, token)
   try {
     const permissions = await session.call<Record<string, Record<string, number>>>(
@@ -58,7 +58,7 @@ export const verify = (
   token: Pick<Token, 'id'> & { roles: TokenRole[] },
   permissions: Permissions,
   places: Places = defaultPlaces,
-): Missing[] =>
+): LackingPrivilege[] =>
   token.roles.flatMap((role) =>
     privilegesOf(role, places).flatMap((right) => {
       const state = held(permissions, right.path, right.privilege)

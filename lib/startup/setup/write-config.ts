@@ -12,15 +12,15 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { basename, dirname } from 'node:path'
-import { type Environment, loadConfig } from '../../base/config/config.ts'
+import { loadConfig, type ProcessVariables } from '../../base/config/config.ts'
 import { AppError } from '../../base/errors.ts'
 import { writePrivateFile } from '../../base/private-file.ts'
 
-export type WriteOptions = {
+export type WriteConfigOptions = {
   root: string
   overwrite?: boolean
   /** For a file that leaves secrets to environment variables. */
-  env?: Environment
+  env?: ProcessVariables
   /** If the file is a symbolic link, its target is replaced. */
   keepsLink?: boolean
 }
@@ -32,7 +32,7 @@ export type WriteOptions = {
 export const writeConfig = (
   file: string,
   text: string,
-  { root, overwrite, env, keepsLink }: WriteOptions,
+  { root, overwrite, env, keepsLink }: WriteConfigOptions,
 ) => {
   if (existsSync(file) && !overwrite)
     throw new AppError('conflict', `${file} already exists.`, {

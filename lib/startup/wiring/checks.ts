@@ -5,7 +5,7 @@ import { type Checks, createChecks } from '../../cluster/checks/checks.ts'
 import { machineOf } from '../../cluster/checks/define.ts'
 import { runCheck } from '../../cluster/checks/run/run.ts'
 import type { Check, CheckState, GuestSighting } from '../../cluster/checks/types.ts'
-import type { Inside, Owner } from '../../cluster/inside/types.ts'
+import type { Inside, ServiceOwner } from '../../cluster/inside/types.ts'
 import { machineKey } from '../../cluster/machine.ts'
 import { sshOfSite } from '../../cluster/sites/site-ssh.ts'
 import type { Site } from '../../cluster/sites/types.ts'
@@ -36,8 +36,8 @@ const locate = ({ sites }: Needs<'sites'>, check: Check) => {
   return site && { site, key, vmid: check.guest ? Number(parseKey(key).ref) : 0 }
 }
 
-const suspectIn = (inside: Inside, check: Check, checks: Checks): Owner | undefined => {
-  const isWatched = (service: Owner): boolean =>
+const suspectIn = (inside: Inside, check: Check, checks: Checks): ServiceOwner | undefined => {
+  const isWatched = (service: ServiceOwner): boolean =>
     checks.ofMachine(machineOf(check)).some((one) => isSameService(serviceOf(one), service))
   const [first, ...others] = ailingIn(inside).filter((service) => !isWatched(service))
   return others.length === 0 ? first : undefined

@@ -8,7 +8,7 @@ import type { OwnUrl } from '../../workspaces/agents/access.ts'
 import { API_KEY, createAccess } from '../../workspaces/agents/access.ts'
 import { type Claude, createClaude } from '../../workspaces/agents/claude.ts'
 import { createTargets } from '../../workspaces/agents/targets.ts'
-import type { Run } from '../../workspaces/agents/types.ts'
+import type { ClaudeRun } from '../../workspaces/agents/types.ts'
 import { environmentsWithClaude } from '../../workspaces/environments/build/hosts.ts'
 import { createEnvironmentStore } from '../../workspaces/environments/build/store.ts'
 import { rereadForAgent } from '../../workspaces/environments/changed-file.ts'
@@ -87,7 +87,7 @@ export const createClaudeFor = (services: ForClaude): Claude => {
   return claude
 }
 
-const upstreamOf = ({ config, secrets }: ForClaude, { environment }: Run) => {
+const upstreamOf = ({ config, secrets }: ForClaude, { environment }: ClaudeRun) => {
   const key = secrets.read(API_KEY, { usedBy: `claude: ${environment}` })
   if (key && config.llm.claude) return { baseUrl: config.llm.claude.baseUrl, key }
   throw new AppError('unauthorized', 'There is no key for Claude.', {

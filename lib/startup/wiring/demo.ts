@@ -2,12 +2,12 @@
 
 import type { CheckDefinition } from '../../base/config/checks.ts'
 import { createCheckStore } from '../../cluster/checks/store.ts'
-import type { Hour, Outage } from '../../cluster/checks/types.ts'
+import type { CheckHour, CheckOutage } from '../../cluster/checks/types.ts'
 import type { RestoreTest } from '../../cluster/state/past.ts'
 import type { Needs } from './services.ts'
 
 export type DemoPast = {
-  checks: { definition: CheckDefinition; hours: Hour[]; outages: Outage[] }[]
+  checks: { definition: CheckDefinition; hours: CheckHour[]; outages: CheckOutage[] }[]
   tested: { vmid: number; test: RestoreTest }
 }
 

@@ -7,7 +7,7 @@ import type { Config } from '../../base/config/config.ts'
 import type { SshConfig } from '../../base/config/ssh.ts'
 import type { Db } from '../../base/db/db.ts'
 import type { Log } from '../../base/log.ts'
-import type { Check, Result } from '../../cluster/checks/types.ts'
+import type { Check, CheckResult } from '../../cluster/checks/types.ts'
 import { type OwnContainer, readOwnContainer } from '../../cluster/own-container.ts'
 import { createIdentity } from '../../cluster/ssh/identity.ts'
 import { createSsh } from '../../cluster/ssh/ssh.ts'
@@ -16,13 +16,13 @@ import { readNeighbours } from '../../cluster/wake-on-lan/neighbours.ts'
 import { type ResolveHost, resolveHost } from '../../incidents/alerts/known-addresses.ts'
 import type { ProtectionSettings } from '../../safety/dependencies.ts'
 import type { SafetySettings } from '../../safety/settings.ts'
-import type { Upstream } from '../../workspaces/agents/relay.ts'
+import type { RelayUpstream } from '../../workspaces/agents/relay.ts'
 import type { ClaudeTarget } from '../../workspaces/agents/types.ts'
 import { environmentHosts, userOf } from '../../workspaces/environments/build/hosts.ts'
 import { createEnvironmentStore } from '../../workspaces/environments/build/store.ts'
 
 /** What Jarvis connects to: told by the configuration, by the simulated cluster, or by a test. */
-export type Machines = {
+export type WiredMachines = {
   /** The site without an id; undefined if there is none. */
   cluster: SiteConfig | undefined
   /** The sites that have an id. */
@@ -47,9 +47,9 @@ export type Machines = {
   /** Where Claude Code can run; by default in the environments that have it. */
   claude?: () => readonly ClaudeTarget[]
   /** Where the relay sends requests; by default to Anthropic, with the stored key. */
-  anthropic?: () => Promise<Upstream>
+  anthropic?: () => Promise<RelayUpstream>
   /** Answers the checks of simulated guests; undefined for other addresses. */
-  simulateCheck?(check: Check): Result | undefined
+  simulateCheck?(check: Check): CheckResult | undefined
   /** A test names the probes that run by themselves, to save time. By default all do. */
   probes?: readonly string[] | undefined
   /** Settings of safety until a person changes them. */
@@ -59,7 +59,7 @@ export type Machines = {
 }
 
 /** The machines that the configuration names. */
-export const configuredMachines = (config: Config, clock: Clock): Machines => ({
+export const configuredMachines = (config: Config, clock: Clock): WiredMachines => ({
   cluster: config.cluster,
   namedSites: config.clusters.filter(({ id }) => id !== undefined),
   backupServers: config.backupServers,
@@ -76,7 +76,7 @@ export const configuredMachines = (config: Config, clock: Clock): Machines => ({
 /** One SSH client for the hosts of all sites. It connects when it is first used. */
 export const openSsh = (
   { db, clock, log }: { db: Db; clock: Clock; log: Log },
-  machines: Machines,
+  machines: WiredMachines,
   onStop: OnStop,
 ) => {
   const { identity } = machines.ssh

@@ -2,7 +2,7 @@ import type { OnStop } from '../../base/cleanup.ts'
 import { seconds } from '../../base/clock.ts'
 import { keyOf } from '../../base/keys.ts'
 import { keyIn, splitKey } from '../../base/sites.ts'
-import { ACTIVITY, type Activity, parseActivity } from '../../cluster/inside/activity.ts'
+import { ACTIVITY, type GuestActivity, parseActivity } from '../../cluster/inside/activity.ts'
 import { machineKey, runOn } from '../../cluster/machine.ts'
 import { sshOfSite } from '../../cluster/sites/site-ssh.ts'
 import { findMachine } from '../../cluster/state/machines.ts'
@@ -33,7 +33,7 @@ export const openPresence = (
     return guest?.condition === 'running' ? { id, guest, insides: site?.insides } : undefined
   }
 
-  const readActivity = async (object: string): Promise<Activity | undefined> => {
+  const readActivity = async (object: string): Promise<GuestActivity | undefined> => {
     const { id, guest, insides } = findRunning(object) ?? {}
     if (!guest || !insides) return undefined
     const obstacle = insides.obstacleOf(machineKey(guest))

@@ -1,7 +1,7 @@
 /** Every service by its name. `jarvis.ts` creates them; each file here names those that it takes. */
 
 import type { Chat } from '../../assistant/chat/chat.ts'
-import type { Sessions } from '../../assistant/chat/sessions.ts'
+import type { ChatSessions } from '../../assistant/chat/sessions.ts'
 import type { Investigations } from '../../assistant/investigations/investigations.ts'
 import type { Llm } from '../../assistant/llm/llm.ts'
 import type { Memory } from '../../assistant/memory/memory.ts'
@@ -45,7 +45,7 @@ import type { EnvironmentFiles } from '../../workspaces/environments/files/envir
 import type { ContextFiles } from '../../workspaces/projects/context/context-files.ts'
 import type { Projects } from '../../workspaces/projects/projects.ts'
 import type { Terminals } from '../../workspaces/terminals/terminals.ts'
-import type { Machines } from './machines.ts'
+import type { WiredMachines } from './machines.ts'
 
 export type Needs<Name extends keyof Services> = Pick<Services, Name>
 
@@ -68,7 +68,7 @@ export type Services = {
   certificates: Certificates
   environmentFiles: EnvironmentFiles
 
-  machines: Machines
+  machines: WiredMachines
   sites: Sites
   /** Reads of pages take refs; every other call goes to the site without an id. */
   proxmox: Proxmox
@@ -115,5 +115,5 @@ export type Services = {
   investigations: Investigations
   chat: Chat
   /** Which conversations need a summary. */
-  sessions: Sessions
+  sessions: ChatSessions
 }

@@ -3,7 +3,7 @@ import * as z from 'zod'
 import { errorText, toAppError } from '../../base/errors.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { Claude } from '../../workspaces/agents/claude.ts'
-import type { Run } from '../../workspaces/agents/types.ts'
+import type { ClaudeRun } from '../../workspaces/agents/types.ts'
 import { type Plan, type PreparedAction, refusal, type ToolContext } from '../define-tool.ts'
 
 export const runNumber = z.int().min(1).meta({ description: 'Number of the run.' })
@@ -13,7 +13,8 @@ export const requireClaude = ({ claude }: ToolContext): Claude => {
   throw refusal('claude', 'not-found', 'Claude Code needs environments.', 'See /environments.')
 }
 
-export const runLabel = ({ id, environment }: Run) => `run ${id} in ${harmless(environment, 60)}`
+export const runLabel = ({ id, environment }: ClaudeRun) =>
+  `run ${id} in ${harmless(environment, 60)}`
 
 type Done = { text: string; data?: Record<string, unknown> }
 

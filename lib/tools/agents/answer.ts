@@ -6,9 +6,9 @@ import * as z from 'zod'
 import { AppError } from '../../base/errors.ts'
 import { keyOf } from '../../base/keys.ts'
 import { disarmed, harmless } from '../../base/sanitize.ts'
-import type { Answer } from '../../workspaces/agents/protocol.ts'
+import type { PermissionAnswer } from '../../workspaces/agents/protocol.ts'
 import { allow, choose, refuse } from '../../workspaces/agents/questions.ts'
-import type { Question } from '../../workspaces/agents/types.ts'
+import type { ClaudeQuestion } from '../../workspaces/agents/types.ts'
 import { defineActionTool } from '../define-tool.ts'
 import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { claudeAction, requireClaude, runNumber } from './action.ts'
@@ -97,7 +97,7 @@ export const claudeAnswer = defineActionTool({
 })
 
 /** Nobody should approve a command of which the card shows only the beginning. */
-const whyNot = ({ answer, tool, input, run }: Question, needsApproval: boolean) => {
+const whyNot = ({ answer, tool, input, run }: ClaudeQuestion, needsApproval: boolean) => {
   if (answer) return `${answer.by} has answered this already`
   const subject = subjectOf({ tool, input })
   const fitsCard = subject.length <= LONGEST_SUBJECT && !subject.includes('\n')
@@ -109,7 +109,7 @@ const whyNot = ({ answer, tool, input, run }: Question, needsApproval: boolean) 
 const LONGEST_SUBJECT = 900
 
 /** All arguments, unless one says everything: a harmless one could distract from the others. */
-const subjectOf = ({ tool, input }: Pick<Question, 'tool' | 'input'>): string => {
+const subjectOf = ({ tool, input }: Pick<ClaudeQuestion, 'tool' | 'input'>): string => {
   const [first, ...others] = tool === 'Bash' ? [input.command] : Object.values(input)
   const isEnough = typeof first === 'string' && others.length === 0 && disarmed(first) === first
   return isEnough ? first : JSON.stringify(input)
@@ -121,7 +121,11 @@ type Given = {
   choices?: string[] | undefined
 }
 
-const answerOf = (question: Question, { answer, text, choices }: Given, by: string): Answer => {
+const answerOf = (
+  question: ClaudeQuestion,
+  { answer, text, choices }: Given,
+  by: string,
+): PermissionAnswer => {
   if (answer === 'refuse') return refuse(by, text)
   const isChoice = question.tool === 'AskUserQuestion'
   if (isChoice) return choose(question, choices ?? (text ? [text] : []))
@@ -130,11 +134,11 @@ const answerOf = (question: Question, { answer, text, choices }: Given, by: stri
 }
 
 /** What a question is about, in one line: `Bash npm install sharp`. */
-export const askedFor = ({ tool, input }: Pick<Question, 'tool' | 'input'>): string =>
+export const askedFor = ({ tool, input }: Pick<ClaudeQuestion, 'tool' | 'input'>): string =>
   harmless(`${tool} ${subjectOf({ tool, input })}`, 1000)
 
 /** The card shows the whole edit, and lists need only its file. */
-const nameRequest = (question: Question): string => {
+const nameRequest = (question: ClaudeQuestion): string => {
   const { tool, input } = question
   const isEdit = ['Edit', 'Write'].includes(tool) && typeof input.file_path === 'string'
   return isEdit ? harmless(`${tool} ${input.file_path}`, 300) : askedFor(question)

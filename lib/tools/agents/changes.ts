@@ -5,8 +5,8 @@ import { count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { discardRefOf, isBranch } from '../../workspaces/agents/changes.ts'
-import type { Changes } from '../../workspaces/agents/review.ts'
-import type { Run } from '../../workspaces/agents/types.ts'
+import type { RepositoryChanges } from '../../workspaces/agents/review.ts'
+import type { ClaudeRun } from '../../workspaces/agents/types.ts'
 import { defineActionTool } from '../define-tool.ts'
 import { OPERATOR_CHANGE, PROPOSABLE_CHANGE } from '../presets.ts'
 import { claudeAction, requireClaude, runLabel, runNumber } from './action.ts'
@@ -197,7 +197,10 @@ const STILL_WORKS = 'Claude Code still works there'
 
 const hashOf = (files: unknown) => createHash('sha256').update(JSON.stringify(files)).digest('hex')
 
-const whyNotNow = (writer: Run | undefined, { files, outcome }: Changes): string | undefined => {
+const whyNotNow = (
+  writer: ClaudeRun | undefined,
+  { files, outcome }: RepositoryChanges,
+): string | undefined => {
   if (writer) return STILL_WORKS
   if (outcome === 'discarded') return 'its changes are discarded'
   return files.length === 0 ? 'there are no changes' : undefined

@@ -10,7 +10,7 @@ import { harmless } from '../../base/sanitize.ts'
 import type { Approval, Approvals } from '../../safety/approvals.ts'
 import type { Claude } from '../../workspaces/agents/claude.ts'
 import { refuse } from '../../workspaces/agents/questions.ts'
-import type { Question } from '../../workspaces/agents/types.ts'
+import type { ClaudeQuestion } from '../../workspaces/agents/types.ts'
 import type { ToolExecutor } from '../types.ts'
 
 type Options = {
@@ -25,7 +25,7 @@ const TOOL = 'claude_answer'
 
 /** Returns a function that ends it. */
 export const connectQuestions = ({ claude, tools, approvals, bus, log }: Options): (() => void) => {
-  const ask = async (asked: Question) => {
+  const ask = async (asked: ClaudeQuestion) => {
     const { run, request, why } = asked
     const { environment } = claude.run(run)
     const { state } = await tools.call({
@@ -47,7 +47,7 @@ export const connectQuestions = ({ claude, tools, approvals, bus, log }: Options
     if (now?.answer) withdraw(now)
   }
 
-  const withdraw = ({ run, request, answer }: Question) => {
+  const withdraw = ({ run, request, answer }: ClaudeQuestion) => {
     const isSame = ({ tool, args }: Approval) =>
       tool === TOOL && args.run === run && args.question === request
     for (const { id, tool, label } of approvals.waiting().filter(isSame)) {

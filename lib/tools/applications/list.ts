@@ -3,7 +3,7 @@ import { count } from '../../base/format.ts'
 import { keyOf, parseKey } from '../../base/keys.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import { paths } from '../../base/urls.ts'
-import { toApplicationJson, type WayBack } from '../../cluster/applications/json.ts'
+import { toApplicationJson, type WayBackJson } from '../../cluster/applications/json.ts'
 import type { JudgedApplication } from '../../cluster/applications/types.ts'
 import { listWaysBack } from '../../jobs/versions/ways-back.ts'
 import { defineReadOnlyTool, refusal } from '../define-tool.ts'
@@ -11,7 +11,7 @@ import { findNode } from '../find-target.ts'
 import { MACHINE_FIELDS } from '../inside/machine-input.ts'
 import { renderTable } from '../text-table.ts'
 
-const nameWay = ({ kind, version, at }: WayBack): string =>
+const nameWay = ({ kind, version, at }: WayBackJson): string =>
   harmless([kind.replaceAll('-', ' '), version, at?.slice(0, 10)].filter(Boolean).join(' '))
 
 const nameHome = ({ machine, machineName }: JudgedApplication): string => {
@@ -20,7 +20,7 @@ const nameHome = ({ machine, machineName }: JudgedApplication): string => {
   return kind === 'node' ? `node ${ref}` : `${ref} ${nameOf(machineName)}`
 }
 
-const listCells = (one: JudgedApplication & { waysBack: WayBack[] }): string[] => [
+const listCells = (one: JudgedApplication & { waysBack: WayBackJson[] }): string[] => [
   harmless(one.name),
   nameHome(one),
   one.state,

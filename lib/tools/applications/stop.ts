@@ -4,7 +4,7 @@ import * as z from 'zod'
 import { minutes, seconds } from '../../base/clock.ts'
 import { someOf } from '../../base/format.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
-import type { Owner } from '../../cluster/inside/types.ts'
+import type { ServiceOwner } from '../../cluster/inside/types.ts'
 import { describePlace, guestScript, type Machine, machineKey } from '../../cluster/machine.ts'
 import type { JobSite } from '../../jobs/steps/types.ts'
 import { STOP_AND_START } from '../../jobs/trials/files/read-back.ts'
@@ -37,7 +37,7 @@ for service; do [ "$service" = "\${service#unit:}" ] || systemctl reset-failed -
 echo end`,
 )
 
-const holdsJarvis = (site: JobSite, ref: Machine, services: readonly Owner[]): boolean => {
+const holdsJarvis = (site: JobSite, ref: Machine, services: readonly ServiceOwner[]): boolean => {
   const surveyed = site.changes.surveyOf(machineKey(ref))?.services ?? []
   return (
     site.runsIn(machineKey(ref)) &&

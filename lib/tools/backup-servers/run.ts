@@ -11,9 +11,9 @@ import { previewPrune } from '../../cluster/pbs/jobs.ts'
 import { roleToRun } from '../../cluster/pbs/rights.ts'
 import type { BackupServer } from '../../cluster/pbs/servers.ts'
 import { followTask } from '../../cluster/pbs/tasks.ts'
-import type { Group, Job, Reading } from '../../cluster/pbs/types.ts'
+import type { BackupGroup, PbsJob, PbsReading } from '../../cluster/pbs/types.ts'
 import { path } from '../../cluster/proxmox/path.ts'
-import type { Outcome } from '../../cluster/proxmox/types.ts'
+import type { WriteOutcome } from '../../cluster/proxmox/types.ts'
 import { ALL_BACKUPS } from '../../jobs/steps/holds.ts'
 import {
   defineActionTool,
@@ -43,7 +43,7 @@ const serverIn = ({ backupServers }: ToolContext, name: string): BackupServer =>
   throw refusal('target', 'not-found', 'No backup server is connected.', SET_UP)
 }
 
-const readNow = async (server: BackupServer): Promise<Reading> => {
+const readNow = async (server: BackupServer): Promise<PbsReading> => {
   const { name, condition, failure, reading } = await server.refresh()
   if (condition === 'online') return reading!
   throw condition === 'asleep'
@@ -52,7 +52,7 @@ const readNow = async (server: BackupServer): Promise<Reading> => {
 }
 
 const whyNotAllowed = (
-  { permissions }: Reading,
+  { permissions }: PbsReading,
   what: Parameters<typeof roleToRun>[1],
 ): string | undefined => {
   const role = roleToRun(permissions, what)
@@ -60,11 +60,11 @@ const whyNotAllowed = (
 }
 
 /** How the volume of its newest backup ends in Proxmox VE (pve-storage, PBSPlugin.pm, `print_volid`). */
-const newestVolume = ({ type, id, snapshots }: Group): string =>
+const newestVolume = ({ type, id, snapshots }: BackupGroup): string =>
   `:backup/${type}/${id}/${new Date(snapshots?.newest?.at ?? 0).toISOString().slice(0, 19)}Z`
 
 /** Undefined until the groups are listed. */
-const reachedBy = (job: Job, { datastores }: Reading): Group[] | undefined => {
+const reachedBy = (job: PbsJob, { datastores }: PbsReading): BackupGroup[] | undefined => {
   const levelsOf = (namespace: string): string[] => namespace.split('/').filter(Boolean)
   const own = levelsOf(job.namespace)
   return datastores
@@ -78,7 +78,11 @@ const reachedBy = (job: Job, { datastores }: Reading): Group[] | undefined => {
 
 type Loss = { name: string; times: number[] }
 
-const listLosses = async ({ pbs }: BackupServer, job: Job, reading: Reading): Promise<Loss[]> => {
+const listLosses = async (
+  { pbs }: BackupServer,
+  job: PbsJob,
+  reading: PbsReading,
+): Promise<Loss[]> => {
   const losses: Loss[] = []
   for (const group of reachedBy(job, reading) ?? []) {
     const times = await previewPrune(pbs, job, group)
@@ -87,7 +91,7 @@ const listLosses = async ({ pbs }: BackupServer, job: Job, reading: Reading): Pr
   return losses
 }
 
-const describeLosses = (losses: Loss[], scope: string, { about }: Job): string => {
+const describeLosses = (losses: Loss[], scope: string, { about }: PbsJob): string => {
   const total = losses.reduce((sum, { times }) => sum + times.length, 0)
   const groups = losses.map(({ name, times }) => `${times.length} of ${name}`)
   return total === 0
@@ -97,8 +101,8 @@ const describeLosses = (losses: Loss[], scope: string, { about }: Job): string =
 
 /** Pruning keeps the newest backup even if it is corrupt, and so may delete the last good one. */
 const whyNotPruned = (
-  reading: Reading,
-  job: Job,
+  reading: PbsReading,
+  job: PbsJob,
   failedTests: readonly string[],
 ): string | undefined => {
   if (job.kind !== 'prune') return undefined
@@ -144,7 +148,7 @@ export const backupServerRun = defineActionTool({
     const { clock } = context
     const server = serverIn(context, name)
     const label = `${jobName({ kind, id })} on ${name}`
-    const jobIn = ({ jobs }: Reading): Job => {
+    const jobIn = ({ jobs }: PbsReading): PbsJob => {
       const found = jobs.find((job) => job.kind === kind && job.id === id)
       if (found) return found
       const next = `It has: ${jobs.map(jobName).join(', ') || 'none'}.`
@@ -234,7 +238,7 @@ export const backupServerVerify = defineActionTool({
   key: ({ server, datastore }) => keyOf('backup-server', server.toLowerCase(), datastore),
   async prepare(context, { server: name, datastore: store }): Promise<PreparedAction> {
     const server = serverIn(context, name)
-    const groupsIn = ({ datastores }: Reading) => {
+    const groupsIn = ({ datastores }: PbsReading) => {
       const found = datastores.find((one) => one.name === store && one.condition === 'available')
       if (found?.contents) return found.contents.groups
       throw refusal('target', 'not-found', `${name} shows no available datastore ${store}.`)
@@ -245,8 +249,8 @@ export const backupServerVerify = defineActionTool({
       .sort((a, b) => b.at - a.at)
       .slice(0, MOST_VERIFIED)
     const call = path`/admin/datastore/${store}/verify`
-    const verifyAll = async (signals: Signals): Promise<Outcome> => {
-      let result: Outcome = { result: 'ok' }
+    const verifyAll = async (signals: Signals): Promise<WriteOutcome> => {
+      let result: WriteOutcome = { result: 'ok' }
       for (const { namespace, type, id, at } of failed) {
         if (signals.stopped.aborted) return { result: 'failed', text: 'stopped' }
         const snapshot = { 'backup-type': type, 'backup-id': id, 'backup-time': at / 1000 }

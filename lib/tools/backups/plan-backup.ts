@@ -6,7 +6,7 @@ import type { StorageRow } from '../../cluster/proxmox/types.ts'
 import { needsProtection } from '../../jobs/backups/back-up.ts'
 import { declaredSize } from '../../jobs/backups/plan.ts'
 import type { Room } from '../../jobs/steps/guard.ts'
-import type { Settings } from '../../jobs/steps/settings.ts'
+import type { GuestSettings } from '../../jobs/steps/settings.ts'
 import type { ToolContext } from '../define-tool.ts'
 import { chooseStorage, readSurroundings } from '../guests/backup.ts'
 import { listOnNode } from '../guests/impact.ts'
@@ -28,7 +28,7 @@ type Wanted = { storages: StorageRow[]; storage: string | undefined; isWayBack: 
 export const planBackup = async (
   context: ToolContext,
   target: GuestTarget,
-  settings: Settings,
+  settings: GuestSettings,
   { storages, storage, isWayBack }: Wanted,
 ): Promise<BackupPlan> => {
   const { ref, row } = target

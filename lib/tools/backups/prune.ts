@@ -6,7 +6,7 @@ import type { Job } from '../../base/job.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { paths } from '../../base/urls.ts'
-import type { Outcome } from '../../cluster/proxmox/types.ts'
+import type { WriteOutcome } from '../../cluster/proxmox/types.ts'
 import { PRUNE_JOB, type PruneInput, readPruned } from '../../jobs/backups/prune-job.ts'
 import { planPrune } from '../../jobs/backups/prune-plan.ts'
 import { backupsKey } from '../../jobs/steps/holds.ts'
@@ -23,7 +23,7 @@ const awaitEnd = async (
   { jobs }: ClusterJobs,
   job: Job | undefined,
   closing: AbortSignal,
-): Promise<Outcome> => {
+): Promise<WriteOutcome> => {
   const waiting = new AbortController()
   const closed = once(closing, 'abort', { signal: waiting.signal }).then(
     () => undefined,

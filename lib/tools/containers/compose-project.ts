@@ -6,8 +6,8 @@
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import {
   type ComposeStart,
+  type ContainerLabels,
   composeWords,
-  type Labels,
   PREFIX,
   parseHashes,
   startOf,
@@ -71,7 +71,7 @@ const labelsOf = async (
   context: ToolContext,
   host: string,
   containers: readonly ContainerState[],
-): Promise<Labels[]> => {
+): Promise<ContainerLabels[]> => {
   const ids = containers.map((c) => c.id)
   const format = ['--format', '{{json .Config.Labels}}']
   const done = await runEngine(context, host, ['container', 'inspect', ...format, ...ids])
@@ -79,11 +79,11 @@ const labelsOf = async (
   return done.stdout
     .split('\n')
     .filter(Boolean)
-    .map((line) => (JSON.parse(line) ?? {}) as Labels)
+    .map((line) => (JSON.parse(line) ?? {}) as ContainerLabels)
     .filter((labels) => labels[`${PREFIX}oneoff`] !== 'True')
 }
 
-export type ProjectChange = {
+export type ComposeChange = {
   /** Services whose containers will be recreated, because their configuration has changed. */
   recreated: string[]
   /** Why the project must not be started. */
@@ -97,7 +97,7 @@ export const changeOf = async (
   context: ToolContext,
   host: string,
   project: ComposeProject,
-): Promise<ProjectChange> => {
+): Promise<ComposeChange> => {
   const words = [...composeWords(project), 'config', '--hash', '*']
   const done = await runEngine(context, host, words)
   if (done.lost || done.timedOut || lacksCompose(done)) throw engineError(host, done)

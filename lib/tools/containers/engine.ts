@@ -7,7 +7,7 @@ import { seconds } from '../../base/clock.ts'
 import { AppError, toAppError } from '../../base/errors.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import { stateIn } from '../../cluster/inside/parse.ts'
-import type { Outcome } from '../../cluster/proxmox/types.ts'
+import type { WriteOutcome } from '../../cluster/proxmox/types.ts'
 import type { ExecResult } from '../../cluster/ssh/exec.ts'
 import { refusal, type ToolContext } from '../define-tool.ts'
 import { joinNames, unknownName } from '../find-target.ts'
@@ -244,7 +244,13 @@ export const describeState = ({ state, since, exitCode, health }: ContainerState
 }
 
 /** The outcome of a command. Shortens the error text, which may come from the container. */
-export const outcomeOf = ({ code, stderr, lost, timedOut, cancelled }: ExecResult): Outcome => {
+export const outcomeOf = ({
+  code,
+  stderr,
+  lost,
+  timedOut,
+  cancelled,
+}: ExecResult): WriteOutcome => {
   if (lost) return { result: 'failed', unknown: true, text: 'The connection was lost' }
   if (timedOut) return { result: 'failed', text: 'Time limit exceeded' }
   if (cancelled) return { result: 'failed', text: 'It was cancelled' }

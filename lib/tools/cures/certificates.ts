@@ -4,7 +4,7 @@ import { clean } from '../../base/log.ts'
 import { probeCommand, unreadable } from '../../cluster/probes/command.ts'
 import { nodeInput } from '../find-target.ts'
 import { PROPOSABLE_CHANGE } from '../presets.ts'
-import { nodeCure, type Reading, type ReadOnNode } from './node-cure.ts'
+import { type CureReading, nodeCure, type ReadOnNode } from './node-cure.ts'
 import { readProbe } from './reading.ts'
 
 const DAYS_LEFT = 30
@@ -52,7 +52,7 @@ const lookAt = async (
   node: string,
   name: 'pve-ssl' | 'pveproxy-ssl',
   good: Files[],
-): Promise<Reading> => {
+): Promise<CureReading> => {
   const { files, answers } = await readProbe(read, certificateProbe(name))
   const state = `The certificate ${name}.pem of ${clean(node)} ${STATES[files]}`
   if (!good.includes(files)) return { isWell: false, says: `${state}.` }

@@ -4,7 +4,7 @@ import { messageOf } from '../../base/errors.ts'
 import { bytes } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
-import type { Outcome } from '../../cluster/proxmox/types.ts'
+import type { WriteOutcome } from '../../cluster/proxmox/types.ts'
 import {
   defineActionTool,
   type PreparedAction,
@@ -153,11 +153,11 @@ export const guestReset = defineActionTool({
 
 /** A machine that stood still waits in the state `prelaunch` after its reset (QEMU system/runstate.c). */
 const resumeAfter = async (
-  reset: Outcome,
+  reset: WriteOutcome,
   { proxmox }: ToolContext,
   { ref }: GuestTarget,
   { stopped, closing }: Signals,
-): Promise<Outcome> => {
+): Promise<WriteOutcome> => {
   if (reset.result === 'failed') return reset
   if (stopped.aborted) return { result: 'failed', text: 'STOP was pressed' }
   return proxmox.guests.resume(ref, { signal: closing }).then(

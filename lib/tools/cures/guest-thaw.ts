@@ -2,7 +2,7 @@ import * as z from 'zod'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { askAgent, isFrozen } from '../../cluster/inside/agent.ts'
-import type { Outcome } from '../../cluster/proxmox/types.ts'
+import type { WriteOutcome } from '../../cluster/proxmox/types.ts'
 import { isWorking } from '../../jobs/steps/guest-mark.ts'
 import { defineActionTool, type PreparedAction } from '../define-tool.ts'
 import { guestTarget, vmidInput } from '../guests/target.ts'
@@ -42,7 +42,7 @@ export const guestThaw = defineActionTool({
         ? undefined
         : `The file systems of ${label} are not frozen.`
     }
-    const thaw = async (): Promise<Outcome> => {
+    const thaw = async (): Promise<WriteOutcome> => {
       const reply = await askAgent(ssh, ref, 'fsfreeze-thaw')
       if (reply.is === 'answer') return { result: 'ok' }
       const text = reply.is === 'error' ? harmless(reply.text) : 'its guest agent does not answer'

@@ -4,14 +4,17 @@ import { unreadable } from '../../cluster/probes/command.ts'
 import { fstabMounts } from '../../cluster/probes/commands/fstab-mounts.ts'
 import { nodeInput } from '../find-target.ts'
 import { PROPOSABLE_CHANGE } from '../presets.ts'
-import { nodeCure, type Reading } from './node-cure.ts'
+import { type CureReading, nodeCure } from './node-cure.ts'
 import { readMatch, readProbe } from './reading.ts'
 import { FIND_STRAY, MOVE_STRAY } from './stray-files.ts'
 
 /** systemctl takes a path for its mount unit, but one below /dev or /sys for a device (man systemctl). */
 const MOUNT_POINT = /^(?!\/(?:dev|sys)(?:\/|$))(?:\/(?!\.\.?(?:\/|$))[^/*?[\n\r]+)+$/
 
-export const mountStart = nodeCure<{ node: string; path: string }, Reading & { hasStray?: true }>({
+export const mountStart = nodeCure<
+  { node: string; path: string },
+  CureReading & { hasStray?: true }
+>({
   name: 'mount_start',
   title: 'Mount a file system that is missing',
   description:

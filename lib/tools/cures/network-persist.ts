@@ -13,10 +13,10 @@ import {
   setPolicy,
 } from './network.ts'
 import {
+  type CureReading,
   installFile,
   type NodeCommand,
   nodeCure,
-  type Reading,
   type ReadOnNode,
 } from './node-cure.ts'
 import { readMatch } from './reading.ts'
@@ -26,7 +26,7 @@ const stateInput = z
   .meta({ description: 'permanent: also after a reboot. undone: as before the fix.' })
 
 type State = z.infer<typeof stateInput>
-type Now = Reading & { isEnabled: boolean; isApplied: boolean }
+type Now = CureReading & { isEnabled: boolean; isApplied: boolean }
 
 const pathOf = (unit: string): string => `/etc/systemd/system/${unit}`
 

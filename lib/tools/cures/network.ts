@@ -4,7 +4,7 @@ import { unreadable } from '../../cluster/probes/command.ts'
 import { dockerBlocksGuests, ROUTING_RULE } from '../../incidents/problems/docker-firewall.ts'
 import { nodeInput } from '../find-target.ts'
 import { PROPOSABLE_CHANGE } from '../presets.ts'
-import { nodeCure, type Reading, type ReadOnNode } from './node-cure.ts'
+import { type CureReading, nodeCure, type ReadOnNode } from './node-cure.ts'
 import { readMatch, readProbe } from './reading.ts'
 
 export const cardInput = z
@@ -88,7 +88,7 @@ export const offloadOff = nodeCure({
 
 export const bridgeAllow = nodeCure<
   { node: string; bridge: string },
-  Reading & { hasRule: boolean }
+  CureReading & { hasRule: boolean }
 >({
   name: 'bridge_allow',
   title: 'Allow guest traffic in the Docker firewall',

@@ -7,7 +7,7 @@ import { minutes, seconds } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
-import type { Outcome } from '../../cluster/proxmox/types.ts'
+import type { WriteOutcome } from '../../cluster/proxmox/types.ts'
 import type { ExecResult } from '../../cluster/ssh/exec.ts'
 import type { ExecOptions } from '../../cluster/ssh/ssh.ts'
 import type { TierRule } from '../../safety/tiers.ts'
@@ -48,7 +48,7 @@ export type ReadOnNode = (
   options?: Pick<ExecOptions, 'isFresh'>,
 ) => Promise<ExecResult>
 
-export type Reading = {
+export type CureReading = {
   isWell: boolean
   /** A sentence, made of numbers and checked names: `The log of pve takes up 1.2 GiB.` */
   says: string
@@ -63,7 +63,7 @@ export type Reading = {
   interruptsNothing?: boolean | undefined
 }
 
-type NodeCure<Args extends { node: string }, Read extends Reading, Known> = Pick<
+type NodeCure<Args extends { node: string }, Read extends CureReading, Known> = Pick<
   ActionTool,
   'name' | 'title' | 'description' | 'rules' | 'words' | 'proof' | 'hidden'
 > &
@@ -99,7 +99,7 @@ const PROOF_MS = seconds(30)
 
 export const nodeCure = <
   Args extends { node: string },
-  Read extends Reading = Reading,
+  Read extends CureReading = CureReading,
   Known = unknown,
 >(
   cure: NodeCure<Args, Read, Known>,
@@ -170,7 +170,7 @@ export const nodeCure = <
   })
 }
 
-const raisedBy = ({ whyRed }: Reading, rule: TierRule | undefined): TierRule | undefined =>
+const raisedBy = ({ whyRed }: CureReading, rule: TierRule | undefined): TierRule | undefined =>
   whyRed && rule?.tier !== 'BLACK' ? { tier: 'RED', reason: whyRed } : rule
 
 /** A check that got no answer is no evidence of a fault. */
@@ -198,7 +198,7 @@ export const runAll = async (
   commands: readonly NodeCommand[],
   { stopped }: Signals,
   rollback?: readonly NodeCommand[],
-): Promise<Outcome> => {
+): Promise<WriteOutcome> => {
   const outcome = runEach(ssh, host, commands, stopped)
   if (!rollback) return outcome
   const first = await outcome.catch(failedWith)
@@ -209,7 +209,7 @@ export const runAll = async (
     : { result: 'failed', text: `${first.text}. The change was undone` }
 }
 
-const failedWith = (error: unknown): Outcome => ({
+const failedWith = (error: unknown): WriteOutcome => ({
   result: 'failed',
   text: messageOf(error).replace(/\.$/, ''),
 })
@@ -219,7 +219,7 @@ const runEach = async (
   host: string,
   commands: readonly NodeCommand[],
   stopped: AbortSignal,
-): Promise<Outcome> => {
+): Promise<WriteOutcome> => {
   const warnings: string[] = []
   for (const { words, shown, mayFail, mustFinishWithinMs, ...more } of commands) {
     if (stopped.aborted) return { result: 'failed', text: 'STOP was pressed' }

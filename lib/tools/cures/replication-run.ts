@@ -5,7 +5,7 @@ import { count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
 import type { ReplicationState } from '../../cluster/proxmox/health.ts'
-import type { Outcome } from '../../cluster/proxmox/types.ts'
+import type { WriteOutcome } from '../../cluster/proxmox/types.ts'
 import {
   defineActionTool,
   type PreparedAction,
@@ -112,7 +112,7 @@ const watch = async (
   read: () => Promise<ReplicationState[]>,
   id: string,
   { stopped, closing }: Signals,
-): Promise<Outcome> => {
+): Promise<WriteOutcome> => {
   const signal = AbortSignal.any([stopped, closing])
   for (let until = clock.monotonic() + START_MS; clock.monotonic() < until && !signal.aborted; ) {
     const jobs = await read().catch(() => [])

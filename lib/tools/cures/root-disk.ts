@@ -6,7 +6,7 @@ import { CLEAN_PACKAGES, purgeKernel } from '../../jobs/space/commands.ts'
 import { kernels, objectionOfApt, oldKernels } from '../../jobs/space/kernels.ts'
 import { nodeInput } from '../find-target.ts'
 import { PROPOSABLE_CHANGE } from '../presets.ts'
-import { nodeCure, type Reading } from './node-cure.ts'
+import { type CureReading, nodeCure } from './node-cure.ts'
 import { readMatch, readProbe } from './reading.ts'
 
 /** The folder is never quite empty. */
@@ -39,7 +39,7 @@ export const packageCacheClean = nodeCure({
   commands: () => [{ words: CLEAN_PACKAGES }],
 })
 
-export const kernelsRemove = nodeCure<{ node: string }, Reading & { names: string[] }>({
+export const kernelsRemove = nodeCure<{ node: string }, CureReading & { names: string[] }>({
   name: 'kernels_remove',
   title: 'Remove old kernels from a node',
   description:

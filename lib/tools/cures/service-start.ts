@@ -4,7 +4,7 @@ import { API_URLS, ASK_PMXCFS, GUEST_UNIT } from '../../cluster/probes/checkup/s
 import { isApiService, serviceTier, type TierRule, unitName } from '../../safety/tiers.ts'
 import { nodeInput } from '../find-target.ts'
 import { PROPOSABLE_CHANGE } from '../presets.ts'
-import { nodeCure, type Reading, type ReadOnNode } from './node-cure.ts'
+import { type CureReading, nodeCure, type ReadOnNode } from './node-cure.ts'
 
 const unitInput = z
   .string()
@@ -59,7 +59,7 @@ mkdir -p $folder &&
   systemctl daemon-reload && systemctl start --job-mode=ignore-dependencies ${GUEST_UNIT}`,
 )
 
-type UnitReading = Reading & { isAlone?: boolean }
+type UnitReading = CureReading & { isAlone?: boolean }
 
 /** A pmxcfs that an admin has started by hand works too, whatever systemd says of its unit. */
 const lookAtPmxcfs = async (read: ReadOnNode, node: string): Promise<UnitReading> => {

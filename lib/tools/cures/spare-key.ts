@@ -3,9 +3,9 @@ import { isKeyMissing } from '../../cluster/probes/spare-key.ts'
 import { ASK_SPARE_KEY, buildKeyCommand, COPY_SPARE_KEY } from '../../cluster/ssh/spare-key.ts'
 import { nodeInput } from '../find-target.ts'
 import { PROPOSABLE_CHANGE } from '../presets.ts'
-import { nodeCure, type Reading, requireSsh } from './node-cure.ts'
+import { type CureReading, nodeCure, requireSsh } from './node-cure.ts'
 
-export const sshKeyCopy = nodeCure<{ node: string }, Reading, { keys: string[] }>({
+export const sshKeyCopy = nodeCure<{ node: string }, CureReading, { keys: string[] }>({
   name: 'ssh_key_copy',
   title: 'Keep the SSH key of Jarvis outside /etc/pve',
   description:

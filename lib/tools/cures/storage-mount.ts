@@ -6,12 +6,12 @@ import { findMountToRequire } from '../../incidents/problems/of-nodes/mount-user
 import { nodeInput, unknownName } from '../find-target.ts'
 import { storageInput } from '../guests/backup.ts'
 import { PROPOSABLE_CHANGE } from '../presets.ts'
-import { nodeCure, type Reading } from './node-cure.ts'
+import { type CureReading, nodeCure } from './node-cure.ts'
 import { readProbe } from './reading.ts'
 
 export const storageRequireMount = nodeCure<
   { node: string; storage: string },
-  Reading & { mount?: string | undefined },
+  CureReading & { mount?: string | undefined },
   { readConfig(): Promise<StorageConfig>; nodes: string[] }
 >({
   name: 'storage_require_mount',

@@ -6,7 +6,7 @@ import { matches, probeCommand } from '../../cluster/probes/command.ts'
 import { trimGuest } from '../../jobs/space/commands.ts'
 import { nodeInput } from '../find-target.ts'
 import { PROPOSABLE_CHANGE } from '../presets.ts'
-import { nodeCure, type Reading } from './node-cure.ts'
+import { type CureReading, nodeCure } from './node-cure.ts'
 import { readProbe } from './reading.ts'
 
 /** `used`: bytes in all pools. The guests run, are not locked, and have a thin volume. */
@@ -36,7 +36,7 @@ done`,
   }),
 })
 
-export const thinTrim = nodeCure<{ node: string }, Reading & ThinPools>({
+export const thinTrim = nodeCure<{ node: string }, CureReading & ThinPools>({
   name: 'thin_trim',
   title: 'Trim the guests in the thin pools of a node',
   description:

@@ -1,7 +1,7 @@
 import * as z from 'zod'
 import { nodeInput } from '../find-target.ts'
 import { PROPOSABLE_CHANGE } from '../presets.ts'
-import { nodeCure, type Reading, type ReadOnNode } from './node-cure.ts'
+import { type CureReading, nodeCure, type ReadOnNode } from './node-cure.ts'
 import { readMatch } from './reading.ts'
 
 const TRACKING =
@@ -12,7 +12,7 @@ const OWN_CLOCK = '7F7F0101'
 const REACHED = /^[\^=#]\S \S+ +\d+ +-?\d+ +[1-7]/m
 
 /** Without a time server, and for minutes after a jump of the clock, chrony reports an offset of 0. */
-export const readClock = async (read: ReadOnNode, node: string): Promise<Reading> => {
+export const readClock = async (read: ReadOnNode, node: string): Promise<CureReading> => {
   const refuse = (says: string) => ({ isWell: false, says, whyNot: says })
   const { code, stdout } = await read(['chronyc', '-n', 'sources'])
   if (code !== 0) return refuse(`chrony does not answer on ${node}, so the right time is unknown.`)

@@ -6,9 +6,14 @@ import { isWindows } from '../../cluster/guest-inventory.ts'
 import { runOn } from '../../cluster/machine.ts'
 import type { GuestConfig } from '../../cluster/proxmox/guest-decode.ts'
 import { diskIn, GiB, type GrowableDisk } from '../../cluster/proxmox/guest-sizes.ts'
-import type { Outcome } from '../../cluster/proxmox/types.ts'
+import type { WriteOutcome } from '../../cluster/proxmox/types.ts'
 import { listCommands } from '../../jobs/space/grow/commands.ts'
-import { diskOf, type Layout, type LayoutFault, readLayout } from '../../jobs/space/grow/layout.ts'
+import {
+  type DiskLayout,
+  diskOf,
+  type LayoutFault,
+  readLayout,
+} from '../../jobs/space/grow/layout.ts'
 import { matchDisk } from '../../jobs/space/grow/match.ts'
 import { type DeadEnd, findDeadEnd, type GrowPlan, planGrowth } from '../../jobs/space/grow/plan.ts'
 import { GROW, SIZE_NOT_SEEN } from '../../jobs/space/grow/scripts.ts'
@@ -23,7 +28,7 @@ import { nothingToMend, requireSsh, runAll } from './node-cure.ts'
 type Growth = {
   target: GuestTarget
   name: string
-  layout: Layout
+  layout: DiskLayout
   disk: GrowableDisk
   plan: GrowPlan
 }
@@ -139,7 +144,7 @@ const growInside = async (
   context: ToolContext,
   { ref }: GuestTarget,
   args: string[],
-): Promise<Outcome> => {
+): Promise<WriteOutcome> => {
   const call = { script: GROW, args, timeoutMs: GROW_MS }
   const { code, stderr, agent } = await runOn(requireSsh(context), ref, call)
   if (code === 0) return { result: 'ok' }
@@ -156,7 +161,7 @@ const grow = async (
   { target, plan }: Growth,
   resize: string[] | undefined,
   signals: Signals,
-): Promise<Outcome> => {
+): Promise<WriteOutcome> => {
   const ssh = requireSsh(context)
   const commands = resize ? [{ words: resize }] : []
   const outcome = await runAll(ssh, ssh.host(target.ref.node).name, commands, signals)

@@ -13,7 +13,12 @@ import { defineReadOnlyTool, refusal, type ToolContext } from '../define-tool.ts
 import { findAnsweringNode, findNode, nodeInput } from '../find-target.ts'
 import { guestTarget } from '../guests/target.ts'
 import { joinLines } from '../text-table.ts'
-import { createNetworkTests, type NetworkTests, type Ping, type Route } from './network-tests.ts'
+import {
+  createNetworkTests,
+  type NetworkRoute,
+  type NetworkTests,
+  type Ping,
+} from './network-tests.ts'
 
 /** Every node gets its list of container templates from there. */
 const INTERNET = { name: 'download.proxmox.com', port: 80 }
@@ -139,7 +144,7 @@ const isInLan = (address: string): boolean =>
   argumentType('address')(address) &&
   !/^(?:127\.0\.0\.|169\.254\.|::1$|fe)/i.test(address)
 
-const describeRoute = (route: Route | undefined) =>
+const describeRoute = (route: NetworkRoute | undefined) =>
   `Route: ${route ? `${route.device}, ${route.via ? `through ${route.via}` : 'direct'}` : 'none'}`
 
 const describePing = ({ sent, received, averageMs }: Ping) =>

@@ -7,7 +7,7 @@ import { quote } from '../../cluster/ssh/command.ts'
 import { sandboxError, sandboxed } from '../../cluster/ssh/sandbox.ts'
 import type { Ssh } from '../../cluster/ssh/ssh.ts'
 import type { AllowedStep } from '../../safety/commands/command-policy.ts'
-import type { Access } from '../../safety/commands/rule.ts'
+import type { SandboxAccess } from '../../safety/commands/rule.ts'
 
 /** A resolver tries each of two servers twice, for 5 s. */
 const TIMEOUT_MS = seconds(22)
@@ -16,14 +16,14 @@ const PINGS = 4
 const TIMED_OUT = 124
 const NOT_FOUND = 127
 
-export type Route = { device: string; via: string | undefined }
+export type NetworkRoute = { device: string; via: string | undefined }
 export type Ping = { sent: number; received: number; averageMs: number | undefined }
 export type PortState = 'open' | 'closed' | 'silent'
 export type NetworkTests = ReturnType<typeof createNetworkTests>
 
 /** All tests throw `failed` if their program could not run, so that this never reads as a result. */
 export const createNetworkTests = (ssh: Pick<Ssh, 'exec'>, host: string) => {
-  const run = async (words: string[], access: Access[] = ['network']) => {
+  const run = async (words: string[], access: SandboxAccess[] = ['network']) => {
     const args = words.map((value) => ({ value, written: quote(value), glob: false }))
     const steps: AllowedStep[] = [{ operator: '', args, redirects: [], access }]
     const result = await ssh.exec(host, sandboxed(steps), { timeoutMs: TIMEOUT_MS })
@@ -64,7 +64,7 @@ export const createNetworkTests = (ssh: Pick<Ssh, 'exec'>, host: string) => {
   }
 }
 
-const parseRoute = (output: string): Route | undefined => {
+const parseRoute = (output: string): NetworkRoute | undefined => {
   const device = /\bdev (\S+)/.exec(output)?.[1]
   const via = /\bvia (\S+)/.exec(output)?.slice(1).find(isIP)
   return device ? { device: nameOf(device, 16), via } : undefined

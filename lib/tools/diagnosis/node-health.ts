@@ -5,7 +5,7 @@ import { nameOf } from '../../base/sanitize.ts'
 import type { ToolTopic } from '../../base/topic-words.ts'
 import { paths } from '../../base/urls.ts'
 import type { ProbeResults } from '../../cluster/probes/results.ts'
-import type { Certificate, DiskHealth, ThinPool } from '../../cluster/proxmox/health.ts'
+import type { DiskHealth, NodeCertificate, ThinPool } from '../../cluster/proxmox/health.ts'
 import { type Fact, factOn, topicName } from '../../incidents/problems/fact-rules.ts'
 import { degradedArrays, isDegraded } from '../../incidents/problems/subjects/disks.ts'
 import { securityUpdates } from '../../incidents/problems/subjects/updates.ts'
@@ -94,7 +94,7 @@ const failingFirst = (disks: DiskHealth[]) =>
 const describeThinPool = ({ name, data, metadata }: ThinPool) =>
   `${nameOf(name)} data ${percent(data)}, metadata ${percent(metadata)}`
 
-const describeCertificate = ({ file, expiresAt }: Certificate, now: number) =>
+const describeCertificate = ({ file, expiresAt }: NodeCertificate, now: number) =>
   `${nameOf(file)} ${expiresAt > now ? `expires in ${duration((expiresAt - now) / 1000)}` : 'has expired'}`
 
 /** Proxmox tells the time in whole seconds. */

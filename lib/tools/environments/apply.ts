@@ -4,7 +4,7 @@ import { seconds } from '../../base/clock.ts'
 import type { Environment } from '../../workspaces/environments/build/store.ts'
 import { type Reread, rereadForApply } from '../../workspaces/environments/changed-file.ts'
 import { findNewScripts } from '../../workspaces/environments/files/applying.ts'
-import { type Difference, isOnlyPorts } from '../../workspaces/environments/files/differences.ts'
+import { isOnlyPorts, type SettingDiff } from '../../workspaces/environments/files/differences.ts'
 import {
   describePorts,
   listOpenPorts,
@@ -51,7 +51,7 @@ const whyNotApply = (
     : undefined
 }
 
-const describeRebuild = (differences: readonly Difference[]): string | undefined => {
+const describeRebuild = (differences: readonly SettingDiff[]): string | undefined => {
   const settings = [...new Set(differences.map(({ setting }) => setting))]
   if (settings.length === 0) return undefined
   const why = settings.includes('platform.disk') ? ' A disk cannot shrink.' : ''

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import type { Environment } from '../../workspaces/environments/build/store.ts'
 import type { Reread } from '../../workspaces/environments/changed-file.ts'
 import { onlyNew } from '../../workspaces/environments/files/applying.ts'
-import type { Difference } from '../../workspaces/environments/files/differences.ts'
+import type { SettingDiff } from '../../workspaces/environments/files/differences.ts'
 import { secretPartsOf } from '../../workspaces/environments/files/red-parts.ts'
 import type { Plan, PreparedAction, ToolContext } from '../define-tool.ts'
 import { minimumFor, unreviewedListing } from './create.ts'
@@ -12,7 +12,7 @@ import { scriptListings } from './listings.ts'
 /** The text of a script or a file has a listing of its own. */
 const LONG = /\.(run|content)$/
 
-const describeDifference = ({ setting, before, after }: Difference): string => {
+const describeDifference = ({ setting, before, after }: SettingDiff): string => {
   const sign = before === undefined ? '+' : after === undefined ? '-' : '~'
   const values = LONG.test(setting) ? [] : [before, after].filter((value) => value !== undefined)
   return `${sign} ${setting} ${values.join(' → ')}`.trim()

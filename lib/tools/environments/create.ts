@@ -6,7 +6,7 @@ import { parseDuration } from '../../base/input/values.ts'
 import type { TierRule } from '../../safety/tiers.ts'
 import { templateSettingsOf } from '../../workspaces/environments/build/template-steps.ts'
 import type { BuildOptions, Environments } from '../../workspaces/environments/environments.ts'
-import type { FileChange } from '../../workspaces/environments/files/environment-files.ts'
+import type { EnvironmentFileChange } from '../../workspaces/environments/files/environment-files.ts'
 import {
   type RedPart,
   redPartsOf,
@@ -177,7 +177,10 @@ const prepareBuild = async (
 const CHOSEN_LATER =
   ' Where its file says auto, the build takes the place with the most room at its start.'
 
-export const unreviewedListing = ({ actions }: ToolContext, change: FileChange): Listing => {
+export const unreviewedListing = (
+  { actions }: ToolContext,
+  change: EnvironmentFileChange,
+): Listing => {
   const last = actions.latestOn(keyOfFile(change.name))
   // A person who saved the file afterwards is not the author of what is in question.
   const author = last?.askedBy ?? (last?.whoKind === 'machine' && last.who)

@@ -5,7 +5,7 @@ import { minutes } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
 import { count } from '../../base/format.ts'
 import type { SavingInput } from '../../jobs/backups/rollback-job.ts'
-import type { Backup } from '../../workspaces/environments/build/destroy-steps.ts'
+import type { BackupVolume } from '../../workspaces/environments/build/destroy-steps.ts'
 import {
   CLEAN_STATE,
   type FoundContainer,
@@ -178,7 +178,7 @@ export const environmentDestroy = defineActionTool({
     const backups = all.found.filter((backup) => choice !== 'delete' || backup.protected)
     const deleted = all.found
       .filter((backup) => !backups.includes(backup))
-      .map(({ node, storage, volid }): Backup => ({ node, storage, volid }))
+      .map(({ node, storage, volid }): BackupVolume => ({ node, storage, volid }))
     const staying = backups.length > 0 ? [`its backups (${backups.length})`] : []
     const volumes = found ? disksOf(found.config).volumes : []
     const destroy = () => environments.destroy(environment, jobRequester(onBehalfOf), deleted)
@@ -245,7 +245,7 @@ const backupsSince = async (
   }
 }
 
-const deletionCall = ({ node, storage, volid }: Backup) =>
+const deletionCall = ({ node, storage, volid }: BackupVolume) =>
   `DELETE /nodes/${node}/storage/${storage}/content/${volid}`
 
 /** Undefined if there is no container, so that only the record is deleted. */

@@ -1,10 +1,13 @@
 /** What a person reads before approving a build or a change of a file. */
 import { lineDiff, linesOf } from '../../base/line-diff.ts'
-import type { FileChange } from '../../workspaces/environments/files/environment-files.ts'
-import type { EnvironmentSettings, Script } from '../../workspaces/environments/files/schema.ts'
+import type { EnvironmentFileChange } from '../../workspaces/environments/files/environment-files.ts'
+import type {
+  EnvironmentScript,
+  EnvironmentSettings,
+} from '../../workspaces/environments/files/schema.ts'
 import type { Listing } from '../define-tool.ts'
 
-export const changeListing = ({ name, before, after }: FileChange): Listing => ({
+export const changeListing = ({ name, before, after }: EnvironmentFileChange): Listing => ({
   title: `Changes in ${name}.yaml`,
   lines: lineDiff(before, after),
   isDiff: true,
@@ -20,7 +23,7 @@ export const scriptListings = ({ provision, on_start }: EnvironmentSettings): Li
   ...on_start.map((script) => scriptListing(script, 'after every start')),
 ]
 
-const scriptListing = ({ name, user, env, run }: Script, when: string): Listing => ({
+const scriptListing = ({ name, user, env, run }: EnvironmentScript, when: string): Listing => ({
   title: `Script ${name}, as ${user} ${when}`,
   lines: [
     ...Object.entries(env).map(([key, value]) => `${key}=${JSON.stringify(value)}`),

@@ -4,7 +4,7 @@ import { seconds, sleep } from '../../base/clock.ts'
 import type { Job, JobRequester } from '../../base/job.ts'
 import { keyOf } from '../../base/keys.ts'
 import { paths } from '../../base/urls.ts'
-import type { Outcome, Write } from '../../cluster/proxmox/types.ts'
+import type { Write, WriteOutcome } from '../../cluster/proxmox/types.ts'
 import type { Target } from '../../safety/tiers.ts'
 import type { Environment } from '../../workspaces/environments/build/store.ts'
 import type { Environments } from '../../workspaces/environments/environments.ts'
@@ -62,7 +62,7 @@ export const followJob = (
   waitMs = WAIT_MS,
 ): Follow => {
   const environments = environmentsOf(context)
-  const wait = async (id: number, { closing }: Signals): Promise<Outcome> => {
+  const wait = async (id: number, { closing }: Signals): Promise<WriteOutcome> => {
     const job = await Promise.race([
       environments.ended(id),
       sleep(context.clock, waitMs, closing).then(

@@ -13,7 +13,7 @@ import { beginBackup, needsProtection } from '../../jobs/backups/back-up.ts'
 import {
   isOnSystemDisk,
   rankStorages,
-  type Surroundings,
+  type StorageUses,
 } from '../../jobs/backups/storage-ranking.ts'
 import { reserveOf } from '../../jobs/steps/room.ts'
 import {
@@ -157,7 +157,7 @@ export const readSurroundings = async (
   { proxmox, clusterJobs, site }: ToolContext,
   { ref, row }: GuestTarget,
   settings: Record<string, string>,
-): Promise<Surroundings> => {
+): Promise<StorageUses> => {
   const [jobs, configs] = await Promise.all([
     proxmox.cluster.backupJobs().catch(() => []),
     proxmox.storages().catch(() => []),
@@ -180,7 +180,7 @@ export const chooseStorage = (
   wanted: string | undefined,
   size: number,
   node: string,
-  surroundings: Surroundings = {},
+  surroundings: StorageUses = {},
 ): { store: StorageRow; whyNot?: string } => {
   const usable = storages.filter((s) => s.content.includes('backup') && s.enabled && s.active)
   // A node whose system disk is full cannot save a setting or start a guest.

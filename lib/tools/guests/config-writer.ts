@@ -10,13 +10,13 @@ import { runAll } from '../cures/node-cure.ts'
 import { type Listing, refusal, type Signals, type ToolContext } from '../define-tool.ts'
 import type { GuestTarget } from './target.ts'
 
-export type Call = { text: string; run(signals: Signals): Promise<Write> }
+export type ConfigWrite = { text: string; run(signals: Signals): Promise<Write> }
 
 /** With a digest, Proxmox refuses if the configuration is no longer the one that was read. */
 export type ConfigWriter = {
   asRoot: boolean
-  set(settings: readonly SettingChange[], digest: string | undefined): Call
-  resize(disk: string, size: string, digest: string | undefined): Call
+  set(settings: readonly SettingChange[], digest: string | undefined): ConfigWrite
+  resize(disk: string, size: string, digest: string | undefined): ConfigWrite
 }
 
 export type Privilege = [path: string, privilege: string]
@@ -71,7 +71,7 @@ const byToken = ({ proxmox: { guests } }: ToolContext, { ref }: GuestTarget): Co
 
 const bySsh = (ssh: NonNullable<ToolContext['ssh']>, { ref }: GuestTarget): ConfigWriter => {
   const host = ssh.host(ref.node).name
-  const call = (verb: string, rest: string[], digest: string | undefined): Call => {
+  const call = (verb: string, rest: string[], digest: string | undefined): ConfigWrite => {
     const shown = [ref.kind === 'lxc' ? 'pct' : 'qm', verb, String(ref.vmid), ...rest]
     const words = digest ? [...shown, '--digest', digest] : shown
     return {
@@ -90,7 +90,10 @@ const bySsh = (ssh: NonNullable<ToolContext['ssh']>, { ref }: GuestTarget): Conf
 }
 
 /** Runs the calls in turn, until one fails or STOP is pressed. Only the last may start a task. */
-export const runInTurn = async (calls: readonly Call[], signals: Signals): Promise<Write> => {
+export const runInTurn = async (
+  calls: readonly ConfigWrite[],
+  signals: Signals,
+): Promise<Write> => {
   let write: Write = { outcome: Promise.resolve({ result: 'ok' }) }
   for (const call of calls) {
     if ((await write.outcome).result === 'failed') break

@@ -6,7 +6,7 @@
 import { seconds } from '../../base/clock.ts'
 import { age, bytes, count } from '../../base/format.ts'
 import { clean } from '../../base/log.ts'
-import type { Owner } from '../../base/ownership.ts'
+import type { Ownership } from '../../base/ownership.ts'
 import { MOST_READ } from '../../cluster/backup-owners.ts'
 import type { GuestConfig } from '../../cluster/proxmox/guest-decode.ts'
 import type { GuestRef } from '../../cluster/proxmox/guests.ts'
@@ -75,9 +75,18 @@ export type Backups = Listing & { foreign: FoundBackup[]; unknown: FoundBackup[]
 export type GuestOnNode = { node: string; vmid: number; storages?: StorageRow[] | undefined }
 
 type Reader = Pick<ToolContext, 'proxmox' | 'hasRole'>
-type Place = { name: string; node: string; storage: string; isUp: boolean; timeout: number }
+type GuestPlacement = {
+  name: string
+  node: string
+  storage: string
+  isUp: boolean
+  timeout: number
+}
 
-const placesOn = async ({ proxmox }: Reader, { node, storages }: GuestOnNode): Promise<Place[]> =>
+const placesOn = async (
+  { proxmox }: Reader,
+  { node, storages }: GuestOnNode,
+): Promise<GuestPlacement[]> =>
   (storages ?? (await proxmox.nodes.storages(node, { content: 'backup' })))
     .filter(({ content, enabled }) => enabled && content.includes('backup'))
     .map(({ storage, active }) => ({
@@ -90,7 +99,7 @@ const placesOn = async ({ proxmox }: Reader, { node, storages }: GuestOnNode): P
 
 const listAll = async (
   { proxmox, hasRole }: Reader,
-  places: readonly Place[],
+  places: readonly GuestPlacement[],
   vmid: number,
 ): Promise<Listing> => {
   const role = hasRole('operate') ? 'operate' : 'audit'
@@ -155,7 +164,7 @@ export const backupsOf = async (
   const complete = found.filter((one) => !isUnfinished(one))
   const guest = complete.length > 0 ? await readIdentity(site, ref) : undefined
   await site.owners.read(complete.slice(0, most))
-  const those = (owner: Owner): FoundBackup[] =>
+  const those = (owner: Ownership): FoundBackup[] =>
     complete.filter((one) => site.owners.of(one, guest) === owner)
   const { disabledStorages = [] } =
     site.cluster.snapshot().backups.find(({ vmid }) => vmid === ref.vmid) ?? {}

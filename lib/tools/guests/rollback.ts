@@ -7,7 +7,7 @@ import { warnOfDataElsewhere } from '../../cluster/changes/data/inspect.ts'
 import { stateOf, whyNot } from '../../cluster/proxmox/guest-actions.ts'
 import type { GuestRef } from '../../cluster/proxmox/guests.ts'
 import { requireSuccess } from '../../cluster/proxmox/tasks/own-tasks.ts'
-import type { Outcome, Snapshot, TaskRow } from '../../cluster/proxmox/types.ts'
+import type { Snapshot, TaskRow, WriteOutcome } from '../../cluster/proxmox/types.ts'
 import { deleteZfsSnapshots, UPDATE_SNAPSHOT } from '../../jobs/steps/destroy.ts'
 import { taskType } from '../../jobs/steps/power.ts'
 import { listWantedContainers, startContainers } from '../../jobs/steps/start-containers.ts'
@@ -195,7 +195,7 @@ export const guestRollback = defineActionTool({
         const first = await begin()
         const guest = { label, ref, coversZfs: true }
         const rollback = { guest, name, runs, settings: config.all, first, begin }
-        const finish = async (): Promise<Outcome> => {
+        const finish = async (): Promise<WriteOutcome> => {
           const outcome = await (zfs.volumes.length === 0
             ? first.outcome
             : workOn(context, ref, () =>
@@ -246,8 +246,8 @@ const describeUndone = ({ packages, isRevert }: Probation): string | undefined =
 const workOn = (
   context: ToolContext,
   { vmid }: GuestRef,
-  attempts: () => Promise<Outcome>,
-): Promise<Outcome> => {
+  attempts: () => Promise<WriteOutcome>,
+): Promise<WriteOutcome> => {
   const action = Symbol('rollback')
   const work = context.clusterJobs?.work
   work?.begin(action, context.site, vmid)

@@ -2,7 +2,7 @@
 import * as z from 'zod'
 import { harmless } from '../../base/sanitize.ts'
 import { nearest } from '../../base/suggest.ts'
-import { type Guest, type GuestState, stateOf } from '../../cluster/proxmox/guest-actions.ts'
+import { type ActionGuest, type PowerState, stateOf } from '../../cluster/proxmox/guest-actions.ts'
 import type { GuestRef } from '../../cluster/proxmox/guests.ts'
 import type { GuestResource, GuestStatus } from '../../cluster/proxmox/types.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
@@ -17,9 +17,9 @@ export type GuestTarget = {
   /** `303 homeassistant`; safe to show. */
   label: string
   /** For the table of possible actions in lib/cluster/proxmox/guest-actions.ts. */
-  guest: Guest
+  guest: ActionGuest
   /** The state; `unknown` if it cannot be trusted. */
-  state: GuestState
+  state: PowerState
   row: GuestResource
   /** Undefined if the node is offline. */
   status: GuestStatus | undefined
@@ -99,8 +99,8 @@ export const isStarting = async (
   return tasks.some(({ type, endtime }) => /^(?:qm|vz)start$/.test(type) && endtime === undefined)
 }
 
-export type Expected = {
-  state: GuestState
+export type ExpectedState = {
+  state: PowerState
   /**
    * A further check besides the state, such as the uptime. `seconds`: time since the action
    * started.
@@ -115,7 +115,7 @@ export type Expected = {
 export const readGuestBack = async (
   context: ToolContext,
   target: Pick<GuestTarget, 'ref' | 'label' | 'status'>,
-  expected: Expected,
+  expected: ExpectedState,
   since: number,
   retry: boolean,
 ): Promise<ReadBack> => {

@@ -1,4 +1,4 @@
-import type { Owner } from '../../cluster/inside/types.ts'
+import type { ServiceOwner } from '../../cluster/inside/types.ts'
 import { toMachineKey } from '../../cluster/machine.ts'
 import { type Diagnosis, listDiagnoses } from '../../incidents/diagnosis/record.ts'
 import { decideStep } from '../../incidents/repairs/decide.ts'
@@ -7,7 +7,7 @@ import type { ToolContext } from '../define-tool.ts'
 const listDiagnosesOf = (
   { problems }: Pick<ToolContext, 'problems'>,
   machine: number | string,
-  { kind, name }: Owner,
+  { kind, name }: ServiceOwner,
 ): Diagnosis[] =>
   problems()
     .filter(({ object }) => object === toMachineKey(machine))
@@ -28,7 +28,7 @@ export const ranBeforeBoot = (
 export const isProvedToHang = (
   context: Pick<ToolContext, 'problems' | 'clock'>,
   machine: number | string,
-  service: Owner,
+  service: ServiceOwner,
 ): boolean =>
   listDiagnosesOf(context, machine, service).some((diagnosis) => {
     const outage = { checks: [], diagnoses: [diagnosis] }

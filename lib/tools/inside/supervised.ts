@@ -10,7 +10,7 @@ import {
 } from '../../cluster/inside/home-assistant.ts'
 import type { GuestContainer, Supervisor } from '../../cluster/inside/types.ts'
 import { machineKey } from '../../cluster/machine.ts'
-import type { Outcome } from '../../cluster/proxmox/types.ts'
+import type { WriteOutcome } from '../../cluster/proxmox/types.ts'
 import { ORDER, READ_LOG } from '../../jobs/trials/home-assistant/scripts.ts'
 import {
   awaitTurn,
@@ -73,7 +73,7 @@ const carryOut = async (
   container: string,
   args: string[],
   signal: AbortSignal,
-): Promise<Outcome> => {
+): Promise<WriteOutcome> => {
   try {
     await awaitTurn({ site: clusterJobsOf(context).site, guest }, container, { signal })
   } catch (thrown) {

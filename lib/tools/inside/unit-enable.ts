@@ -9,7 +9,7 @@ import { OPERATOR_CHANGE } from '../presets.ts'
 import { readUntilExpected } from '../verify.ts'
 import { keyOfArgs, machineInput } from './machine-input.ts'
 import { reachMachine, requireApplication } from './reach.ts'
-import { readUnit, type Unit, unitInput } from './unit-restart.ts'
+import { readUnit, type ShownUnit, unitInput } from './unit-restart.ts'
 
 /** `enable` does nothing for a unit without the section [Install], which systemd calls static. */
 export const UNIT_ENABLE = guestScript(
@@ -17,7 +17,7 @@ export const UNIT_ENABLE = guestScript(
   `if [ "$2" = static ]; then systemctl add-wants -- multi-user.target "$1"; else systemctl enable -- "$1"; fi`,
 )
 
-const findObstacle = ({ Init, ActiveState, UnitFileState = '' }: Unit): string | undefined => {
+const findObstacle = ({ Init, ActiveState, UnitFileState = '' }: ShownUnit): string | undefined => {
   if (isEnabled(UnitFileState)) return 'starts at boot already'
   if (ActiveState !== 'active') return 'does not run, so start it first'
   return Init === 'openrc' || !['disabled', 'static'].includes(UnitFileState)

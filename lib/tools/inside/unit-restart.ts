@@ -67,18 +67,22 @@ systemctl restart -- "$1" && sleep 1`,
 /** By default systemd kills a service that has not stopped after 90 s. */
 const TIME_LIMIT_MS = seconds(150)
 
-export type Unit = Record<string, string | undefined>
+export type ShownUnit = Record<string, string | undefined>
 
 const STATES = /^(?:active|reloading|refreshing|inactive|failed|activating|deactivating)$/
 
-export const readUnit = async (guest: ReachedMachine, name: string): Promise<Unit> => {
+export const readUnit = async (guest: ReachedMachine, name: string): Promise<ShownUnit> => {
   const { stdout } = await guest.run({ script: UNIT_STATE, args: [name], timeoutMs: seconds(15) })
   const unit = propertiesOf(stdout)
   if (STATES.test(unit.ActiveState ?? '')) return unit
   throw new AppError('failed', `Neither systemd nor OpenRC answers ${describePlace(guest)}.`)
 }
 
-const whyNot = ({ LoadState }: Unit, name: string, guest: ReachedMachine): string | undefined => {
+const whyNot = (
+  { LoadState }: ShownUnit,
+  name: string,
+  guest: ReachedMachine,
+): string | undefined => {
   if (LoadState === 'loaded') return undefined
   if (LoadState === 'masked')
     return `${name} ${describePlace(guest)} is masked, so that it stays off.`
@@ -89,7 +93,7 @@ const whyNot = ({ LoadState }: Unit, name: string, guest: ReachedMachine): strin
 
 /** Such units include systemd-poweroff, debug-shell, and the jobs of timers. */
 const minimumFor = (
-  { Type, ActiveState, UnitFileState }: Unit,
+  { Type, ActiveState, UnitFileState }: ShownUnit,
   hasRun: boolean,
 ): TierRule | undefined => {
   if (Type === 'oneshot')
@@ -100,13 +104,13 @@ const minimumFor = (
 }
 
 /** Between the attempts of a unit that keeps crashing, it is activating with the last result. */
-const isDown = ({ ActiveState, Result = 'success' }: Unit): boolean =>
+const isDown = ({ ActiveState, Result = 'success' }: ShownUnit): boolean =>
   ActiveState === 'failed' ||
   ActiveState === 'inactive' ||
   (ActiveState === 'activating' && Result !== 'success')
 
 /** A unit that has no id of its run, or has finished, looks as before: only the command tells. */
-const hasRestarted = (now: Unit, before: Unit, hasRun: boolean): boolean => {
+const hasRestarted = (now: ShownUnit, before: ShownUnit, hasRun: boolean): boolean => {
   if (now.ActiveState === 'active')
     return now.InvocationID ? now.InvocationID !== before.InvocationID : hasRun
   return (
@@ -114,7 +118,7 @@ const hasRestarted = (now: Unit, before: Unit, hasRun: boolean): boolean => {
   )
 }
 
-const commandsFor = ({ Init }: Unit, name: string): string[] =>
+const commandsFor = ({ Init }: ShownUnit, name: string): string[] =>
   Init === 'openrc'
     ? [`rc-service ${name.replace(/\.service$/, '')} restart`]
     : ['reset-failed', 'kill --signal=CONT', 'restart'].map((verb) => `systemctl ${verb} ${name}`)
@@ -162,7 +166,7 @@ export const guestUnitRestart = defineActionTool({
     // The name may be an alias.
     requireApplication(guest.ref, before.Id ?? name)
     const isUpAgain = ifDown && !isDown(before)
-    const describe = ({ ActiveState }: Unit) =>
+    const describe = ({ ActiveState }: ShownUnit) =>
       `${name} ${describePlace(guest)} ${ActiveState === 'failed' ? 'has' : 'is'} ${ActiveState}.`
     let hasRun = false
     return {

@@ -1,6 +1,6 @@
 /** The entries of the memory, and the part of the memory that its tools use. */
 
-export type Tier =
+export type MemoryTier =
   | 'preference'
   | 'fact'
   | 'outcome'
@@ -19,9 +19,9 @@ export type Rememberable = (typeof rememberable)[number]
 export type Editor = { name: string; kind: 'person' | 'machine' }
 
 /** All times in milliseconds since 1970. */
-export type Entry = {
+export type MemoryEntry = {
   id: number
-  tier: Tier
+  tier: MemoryTier
   text: string
   /** The subject, such as `guest/303` or `node/pve`. */
   about?: string | undefined
@@ -66,7 +66,11 @@ export type NewEntry = {
 }
 
 /** `known`: an entry with the same text existed and is now confirmed. */
-export type Remembered = { entry: Entry; was: 'new' | 'known'; replaced?: Entry | undefined }
+export type Remembered = {
+  entry: MemoryEntry
+  was: 'new' | 'known'
+  replaced?: MemoryEntry | undefined
+}
 
 export type MemoryOfTools = {
   /**
@@ -75,9 +79,9 @@ export type MemoryOfTools = {
    */
   remember(entry: NewEntry, who: Editor): Remembered
   /** Hides the entry and the summaries that repeat it, and deletes them after 10 minutes. */
-  forget(id: number, who: Editor): Entry
+  forget(id: number, who: Editor): MemoryEntry
   /** Throws `not-found` for unknown, deleted or expired entries. */
-  find(id: number): Entry
+  find(id: number): MemoryEntry
   /** Best match first. Does not count as a use. `all`: also entries that a model may have invented. */
-  search(question: string, limit: number, which?: 'all'): Entry[]
+  search(question: string, limit: number, which?: 'all'): MemoryEntry[]
 }

@@ -11,7 +11,7 @@ import { maskOutput } from '../../base/mask/file.ts'
 import { withoutSecrets } from '../../base/mask/mask.ts'
 import { isFileOfSecrets } from '../../base/mask/places.ts'
 import { disarmed, harmless, quoted } from '../../base/sanitize.ts'
-import type { Outcome, Write } from '../../cluster/proxmox/types.ts'
+import type { Write, WriteOutcome } from '../../cluster/proxmox/types.ts'
 import type { ExecResult } from '../../cluster/ssh/exec.ts'
 import { isOutside, sandboxError, sandboxed } from '../../cluster/ssh/sandbox.ts'
 import { type CommandDecision, RUN_OPTIONS } from '../../safety/commands/command-policy.ts'
@@ -196,7 +196,7 @@ const readOnlyResult = async (
  * A non-zero exit code, a time-out and a cancellation are failures. After a lost connection, the
  * outcome is unknown.
  */
-export const outcomeOf = (finished: CommandResult): Outcome => {
+export const outcomeOf = (finished: CommandResult): WriteOutcome => {
   if (finished.lost) return { result: 'failed', unknown: true, text: describeEnd(finished) }
   if (finished.code !== 0 || finished.timedOut || finished.cancelled || finished.notIsolated)
     return { result: 'failed', text: describeEnd(finished) }

@@ -7,7 +7,7 @@ import * as z from 'zod'
 import { minutes } from '../../base/clock.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
-import type { Outcome } from '../../cluster/proxmox/types.ts'
+import type { WriteOutcome } from '../../cluster/proxmox/types.ts'
 import type { ExecResult } from '../../cluster/ssh/exec.ts'
 import {
   defineActionTool,
@@ -83,7 +83,7 @@ export const tmuxInstall = defineActionTool({
 type Ssh = NonNullable<ToolContext['ssh']>
 
 /** The download can be cancelled at any time; the installation cannot. */
-const install = async (ssh: Ssh, host: string, stopped: AbortSignal): Promise<Outcome> => {
+const install = async (ssh: Ssh, host: string, stopped: AbortSignal): Promise<WriteOutcome> => {
   const fetched = await ssh.exec(host, DOWNLOAD, { timeoutMs: TIME_LIMIT_MS, signal: stopped })
   if (fetched.lost || (fetched.code !== 0 && !stopped.aborted)) return failureOf(fetched)
   if (stopped.aborted) return { result: 'failed', text: 'STOP cancelled the download' }
@@ -96,7 +96,7 @@ const install = async (ssh: Ssh, host: string, stopped: AbortSignal): Promise<Ou
   }
 }
 
-const failureOf = ({ stdout, stderr, lost, timedOut }: ExecResult): Outcome => {
+const failureOf = ({ stdout, stderr, lost, timedOut }: ExecResult): WriteOutcome => {
   if (lost) return { result: 'failed', unknown: true, text: 'The connection was lost' }
   const last = clean(`${stdout}\n${stderr}`.trim().split('\n').at(-1) ?? '').slice(0, 200)
   return { result: 'failed', text: timedOut ? 'Time limit of 5 min exceeded' : `apt-get: ${last}` }

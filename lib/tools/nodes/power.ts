@@ -5,7 +5,7 @@ import { minutes, seconds, sleep, stopwatch } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
 import { duration } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
-import type { Outcome } from '../../cluster/proxmox/types.ts'
+import type { WriteOutcome } from '../../cluster/proxmox/types.ts'
 import { type Boot, readBoot } from '../../jobs/updates/node-boot.ts'
 import { whyCephObjects } from '../../jobs/updates/node-ceph.ts'
 import { whyDisarmed } from '../../jobs/updates/node-ha.ts'
@@ -196,7 +196,7 @@ const waitFor = async (
   context: ToolContext,
   change: PowerChange,
   { stopped, closing }: Signals,
-): Promise<Outcome> => {
+): Promise<WriteOutcome> => {
   const { clock } = context
   const ended = AbortSignal.any([stopped, closing])
   const waitedMs = stopwatch(clock, change.since)
@@ -214,7 +214,7 @@ const waitFor = async (
   }
 }
 
-const timedOut = ({ command }: PowerChange, { online }: NodePower): Outcome => {
+const timedOut = ({ command }: PowerChange, { online }: NodePower): WriteOutcome => {
   const limit = duration(TIME_LIMIT_MS / 1000)
   if (online === undefined)
     return { result: 'failed', unknown: true, text: `The state was unknown for ${limit}` }

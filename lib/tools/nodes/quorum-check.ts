@@ -12,7 +12,7 @@ import { rebootsByJobs } from '../../jobs/updates/results.ts'
 import { refusal, type ToolContext } from '../define-tool.ts'
 import { joinNames } from '../find-target.ts'
 
-export type Votes = {
+export type QuorumVotes = {
   /** A single node without a cluster, so no quorum is needed. */
   standalone: boolean
   online: number
@@ -31,7 +31,7 @@ export type Votes = {
 export const readVotes = async (
   { proxmox }: Pick<ToolContext, 'proxmox'>,
   node: string,
-): Promise<Votes> => {
+): Promise<QuorumVotes> => {
   const { cluster } = proxmox
   const first = await cluster.status()
   const member = first.nodes.find((n) => n.name === node)
@@ -100,14 +100,14 @@ const viewOf = ({ cluster, nodes }: ClusterStatus): string =>
       .sort(),
   ].join(' ')
 
-const isMajorityLost = ({ standalone, isOnline, online, own, needed }: Votes) =>
+const isMajorityLost = ({ standalone, isOnline, online, own, needed }: QuorumVotes) =>
   !standalone && isOnline && online - own < needed
 
 /**
  * Throws `conflict` if the remaining nodes would lose quorum. Applies to people too, unless not all votes
  * can be read: then a person decides.
  */
-export const requireQuorumWithout = (votes: Votes, node: string, byHand: string): void => {
+export const requireQuorumWithout = (votes: QuorumVotes, node: string, byHand: string): void => {
   if (!isMajorityLost(votes) || votes.doubt) return
   const left = votes.online - votes.own
   throw refusal(
@@ -118,7 +118,7 @@ export const requireQuorumWithout = (votes: Votes, node: string, byHand: string)
   )
 }
 
-export const describeMargin = (votes: Votes): string => {
+export const describeMargin = (votes: QuorumVotes): string => {
   const { standalone, online, own, needed, total } = votes
   if (standalone) return 'Single node; no quorum is needed'
   const left = online - own
@@ -126,7 +126,7 @@ export const describeMargin = (votes: Votes): string => {
   return isMajorityLost(votes) ? `THE CLUSTER MAY LOSE QUORUM: ${words}` : words
 }
 
-export const warnOfMargin = ({ standalone, online, own, needed }: Votes): string[] =>
+export const warnOfMargin = ({ standalone, online, own, needed }: QuorumVotes): string[] =>
   !standalone && online - own === needed ? ['If one more node fails, the cluster loses quorum'] : []
 
 const RECENT_MS = minutes(15)
@@ -138,7 +138,7 @@ const JOB_TOOLS = new Set(['node_update', 'node_rolling_reboot'])
 /** Reasons not to take a node down now. They stop machines; a person sees them on the card. */
 export const findHazards = async (
   { proxmox, clock, actions, clusterJobs, site }: ToolContext,
-  votes: Votes,
+  votes: QuorumVotes,
 ): Promise<string[]> => {
   const { down, doubt } = votes
   const now = clock.now()

@@ -10,7 +10,7 @@ import { AppError, toAppError } from '../../base/errors.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
 import { findOwnTask } from '../../cluster/proxmox/tasks/own-tasks.ts'
-import type { Service, Upid, Write } from '../../cluster/proxmox/types.ts'
+import type { NodeService, Upid, Write } from '../../cluster/proxmox/types.ts'
 import { isClusterStack, unitName } from '../../safety/tiers.ts'
 import {
   defineActionTool,
@@ -119,7 +119,7 @@ const findService = async (
   { proxmox }: ToolContext,
   node: string,
   unit: string,
-): Promise<Service> => {
+): Promise<NodeService> => {
   if (isClusterStack(unit)) return { service: unit, name: unit, state: 'untouched', desc: '' }
   const found = await proxmox.nodes.serviceState(node, unit).catch(async (thrown) => {
     if (!/^(invalid|not-found)$/.test(toAppError(thrown).kind)) throw thrown

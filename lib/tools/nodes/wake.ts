@@ -9,7 +9,7 @@ import { messageOf, toAppError } from '../../base/errors.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
 import { nearest } from '../../base/suggest.ts'
-import type { Outcome } from '../../cluster/proxmox/types.ts'
+import type { WriteOutcome } from '../../cluster/proxmox/types.ts'
 import type { Waker } from '../../cluster/wake-on-lan/wake.ts'
 import {
   defineActionTool,
@@ -138,7 +138,7 @@ const waitUntilOnline = async (
   node: string,
   since: number,
   { stopped, closing }: Signals,
-): Promise<Outcome> => {
+): Promise<WriteOutcome> => {
   const ended = AbortSignal.any([stopped, closing])
   const waitedMs = stopwatch(context.clock, since)
   for (;;) {
@@ -180,7 +180,7 @@ const unknownNode = (node: string, names: string[]) => {
 const failOutOfReach = async (
   { clock }: ToolContext,
   { stopped, closing }: Signals,
-): Promise<Outcome> => {
+): Promise<WriteOutcome> => {
   await sleep(clock, POLL_INTERVAL_MS, AbortSignal.any([stopped, closing])).catch(() => undefined)
   return {
     result: 'failed',

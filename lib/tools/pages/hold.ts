@@ -4,13 +4,16 @@ import { hours as inHours } from '../../base/clock.ts'
 import { count, dateTime } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
-import { type Announcement, MOST_HOURS } from '../../incidents/diagnosis/presence/announcements.ts'
+import {
+  MOST_HOURS,
+  type WorkAnnouncement,
+} from '../../incidents/diagnosis/presence/announcements.ts'
 import { defineActionTool, type PreparedAction } from '../define-tool.ts'
 import { guestTarget, vmidInput } from '../guests/target.ts'
 import { OPERATOR_CHANGE } from '../presets.ts'
 import { pagesOf } from './pages.ts'
 
-const describe = (label: string, work: Announcement | undefined): string =>
+const describe = (label: string, work: WorkAnnouncement | undefined): string =>
   work
     ? `${harmless(work.madeBy)} is working on ${label}, so its automatic repairs and updates wait until ${dateTime(work.until, 'UTC')} UTC.`
     : `No work is announced on ${label}.`

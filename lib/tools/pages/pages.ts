@@ -4,9 +4,9 @@ import { AppError } from '../../base/errors.ts'
 import type { Job, JobRequester } from '../../base/job.ts'
 import type { SiteId } from '../../base/sites.ts'
 import type { Fixer } from '../../base/tools/model-permissions.ts'
-import type { Announcement } from '../../incidents/diagnosis/presence/announcements.ts'
+import type { WorkAnnouncement } from '../../incidents/diagnosis/presence/announcements.ts'
 import type { ReadResult, ToolCall, ToolContext } from '../define-tool.ts'
-import type { Reader, Result, ToolRequest } from '../types.ts'
+import type { ExecutorResult, Reader, ToolRequest } from '../types.ts'
 
 /** `isStanding`: no person has asked, and the permission of the guest allows it. */
 export type FixRequest = {
@@ -29,13 +29,13 @@ export type Pages = {
   readIncident(id: number, reader: Reader): Promise<ReadResult>
   /** Returns the first call of a step that the incident offers. */
   resolveStep(incident: number, step: string): ToolCall
-  requestStep(incident: number, step: string, from: ToolRequest): Promise<Result>
+  requestStep(incident: number, step: string, from: ToolRequest): Promise<ExecutorResult>
   readUpdates(site: SiteId, vmid: number | undefined, reader: Reader): Promise<ReadResult>
   readBackups(site: SiteId, vmid: number, reader: Reader): Promise<ReadResult>
   /** `of` is the number of a guest, or the name of a node. */
   readChanges(site: SiteId, of: number | string): ReadResult
   readInside(site: SiteId, vmid: number, reader: Reader): Promise<ReadResult>
-  readWork(site: SiteId, vmid: number): Announcement | undefined
+  readWork(site: SiteId, vmid: number): WorkAnnouncement | undefined
   /** With `ms` 0, it ends the announcement. */
   announceWork(site: SiteId, vmid: number, ms: number, by: string): void
   readJobs(id: number | undefined, reader: Reader): ReadResult

@@ -2,7 +2,7 @@
 import * as z from 'zod'
 import { count } from '../../base/format.ts'
 import { paths } from '../../base/urls.ts'
-import type { Outcome } from '../../cluster/proxmox/types.ts'
+import type { WriteOutcome } from '../../cluster/proxmox/types.ts'
 import type { CheckedFile } from '../../workspaces/projects/context/context-files.ts'
 import { defineActionTool, type Plan, type PreparedAction, refusal } from '../define-tool.ts'
 import { PROPOSABLE_CHANGE } from '../presets.ts'
@@ -46,7 +46,7 @@ export const publishContext = defineActionTool({
         'Add projects.contextFiles to jarvis.yaml.',
       )
     const due = files.filter(({ isDue }) => isDue)
-    const writeAll = async (signal: AbortSignal): Promise<Outcome> => {
+    const writeAll = async (signal: AbortSignal): Promise<WriteOutcome> => {
       const written = await Promise.all(due.map((file) => contextFiles.write(file, signal)))
       files = [...written, ...files.filter(({ isDue }) => !isDue)]
       return written.every(isCurrent)

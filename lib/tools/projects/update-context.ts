@@ -1,5 +1,5 @@
 import type { ContextFiles } from '../../workspaces/projects/context/context-files.ts'
-import type { Result, ToolExecutor, ToolRequest } from '../types.ts'
+import type { ExecutorResult, ToolExecutor, ToolRequest } from '../types.ts'
 import { describeFiles } from './publish-context.ts'
 
 type Options = {
@@ -11,7 +11,7 @@ type Options = {
 export const updateContext = async (
   { tools, contextFiles }: Options,
   request: Omit<ToolRequest, 'tool' | 'args'>,
-): Promise<Result> => {
+): Promise<ExecutorResult> => {
   const files = (await contextFiles?.check()) ?? []
   if (files.length > 0 && !files.some(({ isDue }) => isDue))
     return {

@@ -83,14 +83,14 @@ export const storageScan = defineActionTool({
   },
 })
 
-type Place = { storage: string; node: string }
+type ScannedStorage = { storage: string; node: string }
 
 /** The storage on the given node, or on the first one that is online. */
 const findStorage = (
   { snapshot }: ToolContext,
   wanted: string,
   node: string | undefined,
-): Place => {
+): ScannedStorage => {
   const now = snapshot()
   const found = findStorages(now, wanted)
   const on = new Set(now.nodes.filter((n) => n.reach === 'online').map((n) => n.name))
@@ -108,7 +108,11 @@ const findStorage = (
   )
 }
 
-const scan = async (context: ToolContext, place: Place, label: string): Promise<ReadBack> => {
+const scan = async (
+  context: ToolContext,
+  place: ScannedStorage,
+  label: string,
+): Promise<ReadBack> => {
   const { proxmox, clock, refresh } = context
   const { node, storage } = place
   try {
@@ -156,7 +160,7 @@ const readersOf = ({ hasRole }: ToolContext): TokenRole[] => [
   ...(['operate', 'destroy'] as const).filter(hasRole),
 ]
 
-const contentOf = async (context: ToolContext, { node, storage }: Place) => {
+const contentOf = async (context: ToolContext, { node, storage }: ScannedStorage) => {
   const lists = await Promise.all(
     readersOf(context).map((role) =>
       context.proxmox.nodes.storageContent(node, storage, undefined, { role }),

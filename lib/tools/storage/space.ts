@@ -8,8 +8,8 @@ import { keyIn } from '../../base/sites.ts'
 import { diskInGuest, diskOnNode, readUse } from '../../jobs/space/disk.ts'
 import { type FreeInput, guestsOf } from '../../jobs/space/free-job.ts'
 import { MOST_ITEMS, readOffer } from '../../jobs/space/offer.ts'
-import { labelOf, type Parts, readParts, sizeOf } from '../../jobs/space/parts.ts'
-import type { Disk, Item, Place, ShownItem, SpaceLook } from '../../jobs/space/types.ts'
+import { labelOf, readParts, type SpaceBreakdown, sizeOf } from '../../jobs/space/parts.ts'
+import type { Disk, DiskArgs, ShownItem, SpaceItem, SpaceLook } from '../../jobs/space/types.ts'
 import { fingerprintOf, seeGuest } from '../../jobs/steps/guest-mark.ts'
 import type { Target } from '../../safety/tiers.ts'
 import { defineActionTool, defineReadOnlyTool, refusal, type ToolContext } from '../define-tool.ts'
@@ -46,7 +46,7 @@ const placeInput = () => ({
     .meta({ description: 'Backups of each guest. Default: the retention of the storage.' }),
 })
 
-const findDisk = async (context: ToolContext, place: Place): Promise<Disk> => {
+const findDisk = async (context: ToolContext, place: DiskArgs): Promise<Disk> => {
   const { vmid, mount, node, storage, pool } = place
   if (vmid !== undefined && !node && !storage && !pool) {
     const { ref, label } = await reachGuest(context, vmid)
@@ -66,7 +66,7 @@ export const withSize = ({ title, size }: ShownItem): string =>
   `${title} (${size === undefined ? 'size unknown' : bytes(size)})`
 
 /** The backups of several guests are summed up, and the details name each. */
-const lossesOf = (items: readonly Item[], timeZone: string): string[] => {
+const lossesOf = (items: readonly SpaceItem[], timeZone: string): string[] => {
   const backups = items.filter((item) => item.kind === 'backups')
   if (backups.length < 2) return items.map(withSize)
   const total = count(backups.flatMap(({ names }) => names).length, 'backup')
@@ -77,9 +77,9 @@ const lossesOf = (items: readonly Item[], timeZone: string): string[] => {
 }
 
 /** These hold nothing that cannot be fetched or built again. */
-const CACHES: readonly Item['kind'][] = ['packages', 'build-cache', 'trim']
+const CACHES: readonly SpaceItem['kind'][] = ['packages', 'build-cache', 'trim']
 
-const callsOf = (item: Item): string[] => {
+const callsOf = (item: SpaceItem): string[] => {
   if (item.kind !== 'backups') return [`free ${item.id}`]
   const { ref, storage } = item.prune
   return item.names.map((volid) => `DELETE /nodes/${ref.node}/storage/${storage}/content/${volid}`)
@@ -116,7 +116,7 @@ export const spaceUsage = defineReadOnlyTool({
     const { clusterJobs, site } = clusterJobsOf(context)
     const disk = await findDisk(context, args)
     const use = await readUse(site, disk)
-    const unread = (thrown: unknown): Parts => ({
+    const unread = (thrown: unknown): SpaceBreakdown => ({
       parts: [],
       notes: [`Its content could not be counted. ${harmless(messageOf(thrown))}`],
       isCutOff: true,

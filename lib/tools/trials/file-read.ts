@@ -11,7 +11,7 @@ import { readText, resolveFile } from '../../jobs/trials/edits/read.ts'
 import { showText } from '../../jobs/trials/edits/shown-text.ts'
 import { findTrial, locateOwnVersion } from '../../jobs/trials/kept.ts'
 import { refuseFor } from '../../jobs/trials/run.ts'
-import type { Place } from '../../jobs/trials/types.ts'
+import type { TrialPlace } from '../../jobs/trials/types.ts'
 import {
   defineActionTool,
   type OnBehalfOf,
@@ -43,7 +43,12 @@ export const keptInput = z
   .optional()
   .meta({ description: 'The version before this revert job.' })
 
-export const locateKept = (context: ToolContext, at: Place, job: number, path: string): string => {
+export const locateKept = (
+  context: ToolContext,
+  at: TrialPlace,
+  job: number,
+  path: string,
+): string => {
   const { jobs } = clusterJobsOf(context).clusterJobs
   return locateOwnVersion(jobs, findTrial(jobs, at, job), path)
 }
@@ -52,7 +57,7 @@ export const locateKept = (context: ToolContext, at: Place, job: number, path: s
 export const whyNotUnasked = (
   { lacksFileConsent }: ToolContext,
   { via }: OnBehalfOf,
-  at: Place,
+  at: TrialPlace,
   path: string,
 ): string | undefined => {
   if (!isTied(at, path))
@@ -60,7 +65,7 @@ export const whyNotUnasked = (
   return via === 'chat' && lacksFileConsent?.() ? MAY_LEAVE : undefined
 }
 
-const listFiles = (at: Place): ReadResult => {
+const listFiles = (at: TrialPlace): ReadResult => {
   const files = listTiedFiles(at)
   const groups = new Map<string, string[]>()
   for (const path of files) {
@@ -78,7 +83,7 @@ const listFiles = (at: Place): ReadResult => {
 }
 
 const showFile = async (
-  at: Place,
+  at: TrialPlace,
   path: string,
   from: number | undefined,
   source = path,
@@ -110,7 +115,7 @@ const showFile = async (
   }
 }
 
-const showLog = async (context: ToolContext, at: Place, path: string): Promise<ReadResult> => {
+const showLog = async (context: ToolContext, at: TrialPlace, path: string): Promise<ReadResult> => {
   const { content } = await readText(at, path, 'end')
   const lines = maskLog(context, at.guest.ref, content).slice(-LOG_LINES)
   return renderLog(`The end of ${path} ${describePlace(at.guest)}, newest last.`, lines, { path })

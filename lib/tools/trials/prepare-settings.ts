@@ -6,10 +6,10 @@ import { refIn } from '../../base/sites.ts'
 import type { SettingChange } from '../../cluster/changes/types.ts'
 import { machineKey } from '../../cluster/machine.ts'
 import type { GuestConfig } from '../../cluster/proxmox/guest-decode.ts'
-import { hasFailedIn, planCure, runsIn } from '../../jobs/judge/cure.ts'
+import { hasFailedIn, planGoal, runsIn } from '../../jobs/judge/cure.ts'
 import { seeGuest } from '../../jobs/steps/guest-mark.ts'
 import { pathOf } from '../../jobs/steps/settings.ts'
-import { invert, type SettingsPart } from '../../jobs/trials/settings.ts'
+import { invert, type TrialSettings } from '../../jobs/trials/settings.ts'
 import { identifyChanges, isContested } from '../../jobs/trials/taken-back.ts'
 import type { TrialInput } from '../../jobs/trials/types.ts'
 import { type OnBehalfOf, type PreparedAction, refusal, type ToolContext } from '../define-tool.ts'
@@ -105,7 +105,7 @@ const planTrial = async (
   context: ToolContext,
   { label, ref, state }: GuestTarget,
   change: number,
-  part: SettingsPart,
+  part: TrialSettings,
 ): Promise<TrialInput> => {
   const { site } = clusterJobsOf(context)
   const guest = { label, ref, mark: (await seeGuest(site, ref)).mark }
@@ -122,7 +122,7 @@ const planTrial = async (
   const failing = isStarted
     ? proved.map(({ check }) => check.name)
     : outages.flatMap(({ checks }) => checks)
-  const cure = planCure(site, ref, { services, failing, wasDown: isStarted || failed.length > 0 })
+  const cure = planGoal(site, ref, { services, failing, wasDown: isStarted || failed.length > 0 })
   return {
     guest,
     title: `Revert of a change of ${refIn(site.id, label)}`,
@@ -158,7 +158,7 @@ const powerStep = async (
   target: GuestTarget,
   config: GuestConfig,
   settings: readonly SettingChange[],
-): Promise<{ does: SettingsPart['power']; text: string; says: string } | undefined> => {
+): Promise<{ does: TrialSettings['power']; text: string; says: string } | undefined> => {
   const { guests } = context.proxmox
   const { ref, state } = target
   const post = `POST /nodes/${ref.node}/${ref.kind}/${ref.vmid}/status`

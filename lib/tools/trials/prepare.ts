@@ -6,7 +6,7 @@ import { someOf } from '../../base/format.ts'
 import { refIn, siteOfKey, splitKey } from '../../base/sites.ts'
 import { isLostFolder } from '../../cluster/changes/services/compare.ts'
 import type { Change, FaultyFile } from '../../cluster/changes/types.ts'
-import type { Owner } from '../../cluster/inside/types.ts'
+import type { ServiceOwner } from '../../cluster/inside/types.ts'
 import { describePlace, machineKey } from '../../cluster/machine.ts'
 import { listSuspects, type Outage, type Suspect } from '../../incidents/diagnosis/record.ts'
 import { fingerprintOf, seeGuest } from '../../jobs/steps/guest-mark.ts'
@@ -17,7 +17,12 @@ import { planNodeParts } from '../../jobs/trials/node/plan.ts'
 import { refuse } from '../../jobs/trials/run.ts'
 import { toOwner } from '../../jobs/trials/services.ts'
 import { identifyChanges, isContested } from '../../jobs/trials/taken-back.ts'
-import type { InGuest, Planned, Start, TrialRequest } from '../../jobs/trials/types.ts'
+import type {
+  InGuest,
+  PlannedTrialPart,
+  ServiceStart,
+  TrialRequest,
+} from '../../jobs/trials/types.ts'
 import { findBackups } from '../backups/find-backups.ts'
 import {
   type OnBehalfOf,
@@ -59,7 +64,7 @@ const listFaulty = ({ incidents }: ToolContext, { site, guest }: InGuest): Fault
 }
 
 /** Only what Jarvis has seen as a service is started, because a unit can also shut the guest down. */
-const findService = ({ site, guest }: InGuest, name: string): Owner => {
+const findService = ({ site, guest }: InGuest, name: string): ServiceOwner => {
   const { servers = [], containers = [], units = [] } = site.insideOf(machineKey(guest.ref)) ?? {}
   const surveyed = site.changes.surveyOf(machineKey(guest.ref))?.services ?? []
   const names = [...surveyed, ...servers, ...containers, ...units].map((one) => one.name)
@@ -69,8 +74,8 @@ const findService = ({ site, guest }: InGuest, name: string): Owner => {
   throw refusal('service', 'not-found', `Jarvis knows no service ${name} ${describePlace(guest)}.`)
 }
 
-const planParts = async (request: TrialRequest): Promise<Planned[]> => {
-  const parts: Planned[] = []
+const planParts = async (request: TrialRequest): Promise<PlannedTrialPart[]> => {
+  const parts: PlannedTrialPart[] = []
   for (const [kind, { plan }] of Object.entries(TRIAL_KINDS)) {
     const planned = await plan?.(request)
     if (planned) parts.push({ ...planned, kind })
@@ -96,7 +101,7 @@ export const listOutages = (
     service,
     script,
   }: Pick<TrialRequest, 'guest' | 'changes' | 'service' | 'script'>,
-  starts: readonly Start[],
+  starts: readonly ServiceStart[],
 ): Outage[] =>
   (context.incidents?.active() ?? []).flatMap(({ object, outage }) => {
     if (!outage || siteOfKey(object) !== context.site) return []
@@ -116,8 +121,8 @@ export const listOutages = (
 
 const toPlan = (
   guest: InGuest['guest'],
-  parts: readonly Planned[],
-  starts: readonly Start[],
+  parts: readonly PlannedTrialPart[],
+  starts: readonly ServiceStart[],
   outages: readonly Outage[],
   isLook: boolean,
 ): Plan => {
@@ -198,7 +203,7 @@ const nameWork = ({ restart, files, reinstall, undo, script, isStart }: Argument
 const isOfLostFolders = (change: Change): boolean =>
   change.kind === 'files' && change.items.every(isLostFolder)
 
-const hasCrashed = ({ name }: Owner, outages: readonly Outage[]): boolean =>
+const hasCrashed = ({ name }: ServiceOwner, outages: readonly Outage[]): boolean =>
   outages.some(({ diagnoses }) =>
     diagnoses.some((one) => one.cause === 'crashed' && one.service?.name === name),
   )

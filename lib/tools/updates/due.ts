@@ -21,7 +21,7 @@ import { ADMIN_CHANGE } from '../presets.ts'
 import { clusterJobsOf, startsJob } from '../start-job.ts'
 import { findApplication } from './guest-application.ts'
 import {
-  type Guest,
+  type GuestToUpdate,
   planBackupAndCopy,
   planWayBack,
   readGuest,
@@ -53,7 +53,10 @@ const requireDue = (context: ToolContext, vmid: number, kind: UpdateKind) => {
 }
 
 /** Undefined if it cannot be rehearsed, as without room for its backup and its copy. */
-const planRehearsal = async (context: ToolContext, guest: Guest): Promise<string | undefined> => {
+const planRehearsal = async (
+  context: ToolContext,
+  guest: GuestToUpdate,
+): Promise<string | undefined> => {
   const { clusterJobs, site } = clusterJobsOf(context)
   const look = clusterJobs.looks.of({ site: site.id, vmid: guest.ref.vmid }, 'packages')
   if (guest.ref.kind !== 'lxc' || look?.found?.manager !== 'apt') return undefined

@@ -9,12 +9,15 @@ import { keepWaiting } from '../../jobs/updates/looks.ts'
 import type { Package } from '../../jobs/updates/packages.ts'
 import { refusal, type ToolContext } from '../define-tool.ts'
 import { clusterJobsOf } from '../start-job.ts'
-import { type Found, readGuest } from './guest-plan.ts'
+import { type PreparedGuestUpdate, readGuest } from './guest-plan.ts'
 
 /** A card is prepared several times, and GitHub answers an address 60 times an hour. */
 const FRESH_MS = minutes(10)
 
-export const findApplication = async (context: ToolContext, vmid: number): Promise<Found> => {
+export const findApplication = async (
+  context: ToolContext,
+  vmid: number,
+): Promise<PreparedGuestUpdate> => {
   const guest = await readGuest(context, vmid)
   const { ref, label, settings } = guest
   const { clusterJobs, site } = clusterJobsOf(context)

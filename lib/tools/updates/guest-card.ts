@@ -5,7 +5,7 @@ import { UPDATE_SNAPSHOT } from '../../jobs/steps/destroy.ts'
 import { describeUnseen, foreignOf, isOnZfs, lossesOfVolumes } from '../../jobs/steps/zfs-losses.ts'
 import { countUpdates, flagsOf, type StateBackup } from '../../jobs/updates/guest-notes.ts'
 import { howToRollBack } from '../../jobs/updates/images/own-guest.ts'
-import type { Image } from '../../jobs/updates/images/types.ts'
+import type { PendingImage } from '../../jobs/updates/images/types.ts'
 import type { UpdateKind } from '../../jobs/updates/looks.ts'
 import { describePackage, type Package } from '../../jobs/updates/packages.ts'
 import { holderOf } from '../../jobs/updates/probation/store.ts'
@@ -22,7 +22,7 @@ import {
 } from './guest-application.ts'
 import { describeImage, FOR_IMAGES, findImages } from './guest-images.ts'
 import { FOR_PACKAGES, findPackages } from './guest-packages.ts'
-import type { Found, Guest, WayPlan } from './guest-plan.ts'
+import type { GuestToUpdate, PreparedGuestUpdate, WayPlan } from './guest-plan.ts'
 import { FOR_RELEASE, findRelease } from './guest-release.ts'
 import {
   AND_ON_ZFS,
@@ -34,11 +34,11 @@ import {
   warnOfOwnGuest,
 } from './probation-card.ts'
 
-export const labelOf = (guests: readonly Guest[]): string =>
+export const labelOf = (guests: readonly GuestToUpdate[]): string =>
   guests.length > 3 ? count(guests.length, 'guest') : guests.map(({ label }) => label).join(', ')
 
 export const waitingIn = (
-  guests: readonly (Guest & { packages: Package[] })[],
+  guests: readonly (GuestToUpdate & { packages: Package[] })[],
   kind: UpdateKind = 'packages',
 ): string =>
   `Waiting${kind === 'packages' ? ', by the last package lists' : ''}: ${guests.map((g) => `${countUpdates(flagsOf(kind), g.packages)} in ${g.label}`).join(', ')}.`
@@ -72,12 +72,12 @@ export const KINDS = {
 
 type Kind = keyof typeof KINDS
 
-export type Planned = Found & WayPlan & { stateBackup: StateBackup }
+export type PlannedGuestUpdate = PreparedGuestUpdate & WayPlan & { stateBackup: StateBackup }
 
-const keepsItsTags = ({ packages }: Planned): boolean =>
-  packages.every(({ replaces }: Image) => !replaces)
+const keepsItsTags = ({ packages }: PlannedGuestUpdate): boolean =>
+  packages.every(({ replaces }: PendingImage) => !replaces)
 
-const risksOf = ({ label, ref, updater, hasJarvis }: Planned): string[] => {
+const risksOf = ({ label, ref, updater, hasJarvis }: PlannedGuestUpdate): string[] => {
   if (updater)
     return [`This runs a script from the internet as root in ${label}: ${updater}`, UPDATERS_REACH]
   if (!hasJarvis) return []
@@ -87,7 +87,14 @@ const risksOf = ({ label, ref, updater, hasJarvis }: Planned): string[] => {
   ]
 }
 
-const lossesOf = ({ label, leftOut, outside, saveTo, settings, mark }: Planned): string[] => {
+const lossesOf = ({
+  label,
+  leftOut,
+  outside,
+  saveTo,
+  settings,
+  mark,
+}: PlannedGuestUpdate): string[] => {
   const losses = [
     ...outside.map((sentence) => `In ${label}: ${sentence.replace(/\.$/, '')}`),
     ...leftOut.map((files) => `In ${label} it also deletes what no backup holds: ${files}`),
@@ -107,7 +114,7 @@ const lossesOf = ({ label, leftOut, outside, saveTo, settings, mark }: Planned):
 }
 
 /** Without the losses on ZFS volumes, which change with each snapshot of another tool. */
-export const lossesIn = (planned: readonly Planned[]): string[] => {
+export const lossesIn = (planned: readonly PlannedGuestUpdate[]): string[] => {
   const rolledBack = planned.filter(({ hasJarvis }) => !hasJarvis)
   const hasZfs = rolledBack.some(({ zfs, saveTo }) => isOnZfs(zfs) && !saveTo)
   const earlier = planned
@@ -123,9 +130,10 @@ export const lossesIn = (planned: readonly Planned[]): string[] => {
   return losses
 }
 
-export const foreignIn = ({ zfs, mark }: Planned) => foreignOf(zfs, Object.keys(mark.snapshots))
+export const foreignIn = ({ zfs, mark }: PlannedGuestUpdate) =>
+  foreignOf(zfs, Object.keys(mark.snapshots))
 
-const lossesOnZfs = (planned: readonly Planned[], timeZone: string): string[] => {
+const lossesOnZfs = (planned: readonly PlannedGuestUpdate[], timeZone: string): string[] => {
   const losses: string[] = []
   for (const { label, zfs, mark, saveTo } of planned) {
     const sentences = saveTo ? lossesOfVolumes(zfs, Object.keys(mark.snapshots), timeZone) : []
@@ -135,22 +143,29 @@ const lossesOnZfs = (planned: readonly Planned[], timeZone: string): string[] =>
   return losses
 }
 
-const listingOf = ({ label, packages, wanted, leftAlone }: Planned, kind: Kind): Listing[] => {
+const listingOf = (
+  { label, packages, wanted, leftAlone }: PlannedGuestUpdate,
+  kind: Kind,
+): Listing[] => {
   const lines = (wanted ?? packages).map(KINDS[kind].describe)
   const which = wanted ? KINDS[kind].which : 'these, and what new package lists add'
   const listings = [
-    { title: `${label}: ${which}`, lines, isDetail: !packages.some(({ edit }: Image) => edit) },
+    {
+      title: `${label}: ${which}`,
+      lines,
+      isDetail: !packages.some(({ edit }: PendingImage) => edit),
+    },
     { title: `${label}: left alone`, lines: leftAlone, isDetail: true },
   ]
   return listings.filter((one) => one.lines.length > 0)
 }
 
-const checksOf = (context: ToolContext, { ref }: Planned) =>
+const checksOf = (context: ToolContext, { ref }: PlannedGuestUpdate) =>
   listWitnesses(clusterJobsOf(context).site, ref.vmid).filter(
     ({ last }) => last?.code !== 'cannot-run',
   )
 
-const warningsOf = (context: ToolContext, guest: Planned): string[] => {
+const warningsOf = (context: ToolContext, guest: PlannedGuestUpdate): string[] => {
   const { label, ref, rehearsal, packages } = guest
   const { clusterJobs, site } = clusterJobsOf(context)
   const warnings = [...(guest.warnings ?? [])]
@@ -174,7 +189,7 @@ const warningsOf = (context: ToolContext, guest: Planned): string[] => {
   return warnings
 }
 
-const factsOf = (context: ToolContext, guest: Planned): string[] => {
+const factsOf = (context: ToolContext, guest: PlannedGuestUpdate): string[] => {
   const { label, saveTo, rehearsal, zfs } = guest
   const checks = checksOf(context, guest)
   const facts: string[] = []
@@ -206,7 +221,7 @@ type Update = {
 }
 
 /** `Update zigbee2mqtt in 303 homeassistant to 2.7.0` */
-const nameUpdateOf = (planned: readonly Planned[], kind: Kind): string => {
+const nameUpdateOf = (planned: readonly PlannedGuestUpdate[], kind: Kind): string => {
   const where = labelOf(planned)
   if (kind === 'release') return `Upgrade ${where} to Debian 13`
   const updates = planned.flatMap((guest) => guest.wanted ?? guest.packages)
@@ -217,7 +232,7 @@ const nameUpdateOf = (planned: readonly Planned[], kind: Kind): string => {
   return `Update ${what} in ${where}${to ? ` to ${harmless(to)}` : ''}`
 }
 
-const describeWayBack = (planned: readonly Planned[]): string => {
+const describeWayBack = (planned: readonly PlannedGuestUpdate[]): string => {
   // The losses say what takes the place of a rollback there.
   if (planned.every(({ hasJarvis }) => hasJarvis)) return 'Jarvis takes a snapshot first.'
   const saved = planned.filter(({ saveTo }) => saveTo).length
@@ -228,7 +243,7 @@ const describeWayBack = (planned: readonly Planned[]): string => {
 
 export const cardOf = (
   context: ToolContext,
-  planned: readonly Planned[],
+  planned: readonly PlannedGuestUpdate[],
   { kind, label, omitted, keepSnapshot, probationHours }: Update,
 ): Plan => {
   const { timeZone } = clusterJobsOf(context).clusterJobs

@@ -10,18 +10,18 @@ import { partsOf } from '../../jobs/updates/images/registry.ts'
 import { planRetag, type Retag } from '../../jobs/updates/images/retag.ts'
 import { listEdits, listLines } from '../../jobs/updates/images/tag-file.ts'
 import { isMajorStep } from '../../jobs/updates/images/tags.ts'
-import type { Image } from '../../jobs/updates/images/types.ts'
+import type { PendingImage } from '../../jobs/updates/images/types.ts'
 import { keepWaiting } from '../../jobs/updates/looks.ts'
 import { lookAtImages } from '../../jobs/updates/schedule/look.ts'
 import { refusal, type ToolContext } from '../define-tool.ts'
 import { clusterJobsOf } from '../start-job.ts'
-import { type Found, type Guest, readGuest } from './guest-plan.ts'
+import { type GuestToUpdate, type PreparedGuestUpdate, readGuest } from './guest-plan.ts'
 
 /** A request has 30 s. */
 const LOOKS_MS = seconds(15)
 
 /** In a slow guest the card shows the last look, while the new one goes on. The job proves everything again. */
-const lookInTime = async (context: ToolContext, { ref, label }: Guest) => {
+const lookInTime = async (context: ToolContext, { ref, label }: GuestToUpdate) => {
   const { clock } = context
   const { clusterJobs, site } = clusterJobsOf(context)
   const where = { site: site.id, vmid: ref.vmid }
@@ -41,7 +41,10 @@ const lookInTime = async (context: ToolContext, { ref, label }: Guest) => {
   return inTime ?? last.found
 }
 
-export const findImages = async (context: ToolContext, vmid: number): Promise<Found> => {
+export const findImages = async (
+  context: ToolContext,
+  vmid: number,
+): Promise<PreparedGuestUpdate> => {
   const guest = await readGuest(context, vmid)
   const { label } = guest
   const found = await lookInTime(context, guest)
@@ -68,7 +71,7 @@ export const findImages = async (context: ToolContext, vmid: number): Promise<Fo
   return { ...guest, packages: waiting, warnings, wanted: waiting, outside, leftAlone, hasJarvis }
 }
 
-const warnOfMajorSteps = (images: readonly Image[]): string[] =>
+const warnOfMajorSteps = (images: readonly PendingImage[]): string[] =>
   images
     .filter(
       ({ name, replaces }) => replaces && isMajorStep(partsOf(replaces).tag, partsOf(name).tag),
@@ -80,7 +83,7 @@ export const findNewTag = async (
   context: ToolContext,
   vmid: number,
   wanted: Retag,
-): Promise<Found> => {
+): Promise<PreparedGuestUpdate> => {
   const guest = await readGuest(context, vmid)
   const { ref, label, settings } = guest
   const target = { site: clusterJobsOf(context).site, ref, label }
@@ -100,7 +103,7 @@ export const findNewTag = async (
 }
 
 /** `sha256:` and twelve digits, as Docker shortens ids. */
-export const describeImage = (image: Image): string => {
+export const describeImage = (image: PendingImage): string => {
   const { name, from = '', to = '', oneShots, followers, replaces, version } = image
   const changes = listEdits(image).flatMap((edit) =>
     listLines(edit).map(

@@ -7,7 +7,7 @@ import { isSamePlan } from '../../jobs/updates/packages.ts'
 import { isRehearsalOf, type UpdateResult } from '../../jobs/updates/results.ts'
 import type { ToolContext } from '../define-tool.ts'
 import { clusterJobsOf } from '../start-job.ts'
-import { type Found, readGuest, requireNoMajor } from './guest-plan.ts'
+import { type PreparedGuestUpdate, readGuest, requireNoMajor } from './guest-plan.ts'
 
 /** Throws why its packages cannot be updated. */
 export const readPackages = async (context: ToolContext, vmid: number) => {
@@ -25,7 +25,7 @@ export const findPackages = async (
   context: ToolContext,
   vmid: number,
   last?: UpdateResult,
-): Promise<Found> => {
+): Promise<PreparedGuestUpdate> => {
   const guest = await readPackages(context, vmid)
   const rehearsal =
     last && isRehearsalOf(last, guest.packages, context.clock.now()) ? last : undefined

@@ -34,9 +34,9 @@ export const readGuest = async (context: ToolContext, vmid: number) => {
   if (busy) throw refusal('state', 'conflict', busy)
   return { ...target, ...(await seeGuest(site, target.ref)) }
 }
-export type Guest = Awaited<ReturnType<typeof readGuest>>
+export type GuestToUpdate = Awaited<ReturnType<typeof readGuest>>
 
-export type Found = Guest & {
+export type PreparedGuestUpdate = GuestToUpdate & {
   packages: Package[]
   /** Exactly what is installed; undefined if new package lists may add to it. */
   wanted: Package[] | undefined
@@ -49,7 +49,7 @@ export type Found = Guest & {
 
 type Special = Pick<GuestUpdate, 'updater' | 'advisories' | 'hasJarvis'>
 
-export const requireNoMajor = ({ label }: Guest, packages: readonly Package[]): void => {
+export const requireNoMajor = ({ label }: GuestToUpdate, packages: readonly Package[]): void => {
   const major = whyNoUpdate(packages)
   if (major) throw refusal('state', 'conflict', `${label} is not updated: ${major}`)
 }
@@ -68,7 +68,7 @@ type Places = { saveTo: string | undefined; storage?: string | undefined; isWayB
 /** Throws unless there is room for its backup and for a copy. */
 export const planBackupAndCopy = async (
   context: ToolContext,
-  guest: Guest,
+  guest: GuestToUpdate,
   { saveTo, storage, isWayBack }: Places,
 ): Promise<{ saveTo: string; room: Room[] }> => {
   const { ref, row, settings } = guest
@@ -88,7 +88,10 @@ export const planBackupAndCopy = async (
 }
 
 /** After a snapshot, all that the guest writes takes new room. Throws unless the reserve is free. */
-const planSnapshot = async (context: ToolContext, { ref, settings }: Guest): Promise<Room[]> => {
+const planSnapshot = async (
+  context: ToolContext,
+  { ref, settings }: GuestToUpdate,
+): Promise<Room[]> => {
   const disks = disksIn(settings).filter(({ isCdrom }) => !isCdrom)
   const room = (await context.proxmox.nodes.storages(ref.node))
     .filter((row) => disks.some(({ storage }) => storage === row.storage))
@@ -102,7 +105,7 @@ export type WayPlan = { saveTo: string | undefined; room: Room[]; leftOut: strin
 /** A snapshot, or else a backup. Throws if neither could undo the update. */
 export const planWayBack = async (
   context: ToolContext,
-  guest: Guest,
+  guest: GuestToUpdate,
   saveTo?: string,
 ): Promise<WayPlan> => {
   const { site } = clusterJobsOf(context)
@@ -119,7 +122,7 @@ export const planWayBack = async (
   return { ...backup, zfs, leftOut: await filesLeftOut(site, ref, backup.saveTo) }
 }
 
-export const describeBinds = ({ settings }: Guest): string[] => {
+export const describeBinds = ({ settings }: GuestToUpdate): string[] => {
   const binds = disksIn(settings).filter(
     ({ storage, isCdrom, options }) => !storage && !isCdrom && !options.includes('ro=1'),
   )
@@ -129,7 +132,9 @@ export const describeBinds = ({ settings }: Guest): string[] => {
 
 /** Its part of the input of the job. The last argument holds what the approved card has named. */
 export const updateOf = (
-  planned: Guest & WayPlan & Special & { outside?: string[] } & Pick<GuestUpdate, 'stateBackup'>,
+  planned: GuestToUpdate &
+    WayPlan &
+    Special & { outside?: string[] } & Pick<GuestUpdate, 'stateBackup'>,
   wanted: Package[] | undefined,
   {
     coversZfs,

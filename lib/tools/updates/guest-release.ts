@@ -5,9 +5,12 @@ import { warnOfNextRelease } from '../../jobs/updates/application/obstacles.ts'
 import { NEXT_RELEASE, surveyRelease } from '../../jobs/updates/release/survey.ts'
 import type { ToolContext } from '../define-tool.ts'
 import { clusterJobsOf } from '../start-job.ts'
-import { type Found, readGuest } from './guest-plan.ts'
+import { type PreparedGuestUpdate, readGuest } from './guest-plan.ts'
 
-export const findRelease = async (context: ToolContext, vmid: number): Promise<Found> => {
+export const findRelease = async (
+  context: ToolContext,
+  vmid: number,
+): Promise<PreparedGuestUpdate> => {
   const guest = await readGuest(context, vmid)
   const { clusterJobs, site } = clusterJobsOf(context)
   const warnings = await surveyRelease(site, guest.ref, guest.label)

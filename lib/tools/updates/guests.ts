@@ -16,7 +16,14 @@ import { storageInput } from '../guests/backup.ts'
 import { requireOperateRole, vmidInput } from '../guests/target.ts'
 import { DESTROYS_GUEST } from '../presets.ts'
 import { clusterJobsOf, startsJob } from '../start-job.ts'
-import { cardOf, foreignIn, KINDS, labelOf, lossesIn, type Planned } from './guest-card.ts'
+import {
+  cardOf,
+  foreignIn,
+  KINDS,
+  labelOf,
+  lossesIn,
+  type PlannedGuestUpdate,
+} from './guest-card.ts'
 import { describeImage, findNewTag } from './guest-images.ts'
 import { inBatches, planWayBack, updateOf } from './guest-plan.ts'
 import { probationInput } from './probation-card.ts'
@@ -32,10 +39,10 @@ export const saveToInput = storageInput.optional().meta({ description: 'Backup s
 const planEach = async (
   vmids: number[],
   leaveOut: boolean,
-  plan: (vmid: number) => Promise<Planned>,
+  plan: (vmid: number) => Promise<PlannedGuestUpdate>,
 ) => {
   const all = await inBatches(vmids, (vmid) => plan(vmid).catch(toAppError))
-  const planned = all.filter((one): one is Planned => !(one instanceof Error))
+  const planned = all.filter((one): one is PlannedGuestUpdate => !(one instanceof Error))
   const errors = all.filter((one) => one instanceof Error)
   const fatal =
     errors.find(({ kind }) => !leaveOut || kind !== 'conflict') ??

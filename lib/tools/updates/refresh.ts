@@ -3,7 +3,7 @@ import { messageOf } from '../../base/errors.ts'
 import { count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
-import type { Outcome } from '../../cluster/proxmox/types.ts'
+import type { WriteOutcome } from '../../cluster/proxmox/types.ts'
 import { keepWaiting } from '../../jobs/updates/looks.ts'
 import { refreshWaiting } from '../../jobs/updates/manager.ts'
 import { defineActionTool, type PreparedAction } from '../define-tool.ts'
@@ -39,7 +39,7 @@ export const guestPackagesRefresh = defineActionTool({
     const { ref, label, fingerprint } = await reachGuest(context, vmid)
     const { clusterJobs, site } = clusterJobsOf(context)
     const where = { site: site.id, vmid }
-    const refresh = async (): Promise<Outcome> => {
+    const refresh = async (): Promise<WriteOutcome> => {
       const at = context.clock.now()
       const found = await refreshWaiting(site, ref, label)
       keepWaiting(clusterJobs.looks, where, 'packages', { at, found })
@@ -61,7 +61,7 @@ export const guestPackagesRefresh = defineActionTool({
       interruptsNothing: true,
       run: async () => ({
         outcome: refresh().catch(
-          (thrown): Outcome => ({ result: 'failed', text: harmless(messageOf(thrown), 300) }),
+          (thrown): WriteOutcome => ({ result: 'failed', text: harmless(messageOf(thrown), 300) }),
         ),
       }),
       async readBack(since) {

@@ -4,7 +4,7 @@ import { seconds } from '../../base/clock.ts'
 import { someOf } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
-import type { Outcome } from '../../cluster/proxmox/types.ts'
+import type { WriteOutcome } from '../../cluster/proxmox/types.ts'
 import { causeIn } from '../../jobs/steps/detached.ts'
 import { RELEASE } from '../../jobs/versions/packages/apt-scripts.ts'
 import { dropHolds, type Hold, listHolds } from '../../jobs/versions/packages/holds.ts'
@@ -49,7 +49,7 @@ export const guestVersionRelease = defineActionTool({
     if (holds.length === 0)
       throw refusal('state', 'conflict', `Job ${job} holds no version in ${label}.`)
     const names = someOf(holds.map(({ name, version }) => harmless(`${name} ${version}`)))
-    const release = async (): Promise<Outcome> => {
+    const release = async (): Promise<WriteOutcome> => {
       const { code, stderr } = await run({
         script: RELEASE,
         args: toPins(holds),

@@ -6,13 +6,13 @@ import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { textIn } from '../../base/sites.ts'
 import { describeUnrecorded, inspectData } from '../../cluster/changes/data/inspect.ts'
-import type { Owner } from '../../cluster/inside/types.ts'
+import type { ServiceOwner } from '../../cluster/inside/types.ts'
 import { whyNot } from '../../cluster/proxmox/guest-actions.ts'
-import { planCure } from '../../jobs/judge/cure.ts'
+import { planGoal } from '../../jobs/judge/cure.ts'
 import { fingerprintOf, seeGuest } from '../../jobs/steps/guest-mark.ts'
 import { refuseLoss } from '../../jobs/trials/versions/data.ts'
 import { describeGoingBack, whyNotOldImages } from '../../jobs/updates/images/old-images.ts'
-import type { Image } from '../../jobs/updates/images/types.ts'
+import type { PendingImage } from '../../jobs/updates/images/types.ts'
 import { keepsOldImages } from '../../jobs/updates/probation/store.ts'
 import { LEAVES_GUEST_ALONE } from '../backups/find-backups.ts'
 import { defineActionTool, refusal } from '../define-tool.ts'
@@ -20,7 +20,7 @@ import { guestTarget, requireOperateRole, vmidInput } from '../guests/target.ts'
 import { clusterJobsOf, startsJob } from '../start-job.ts'
 
 /** `sha256:` and twelve digits, as Docker shortens ids. */
-const describeOld = ({ name, from = '', version }: Image): string =>
+const describeOld = ({ name, from = '', version }: PendingImage): string =>
   harmless(`${name} goes back to ${version ?? from.slice(0, 19)}`, 400)
 
 export const guestUpdateRevert = defineActionTool({
@@ -75,11 +75,11 @@ export const guestUpdateRevert = defineActionTool({
     const update = { run, packages, args, expected }
     const seen = await seeGuest(site, ref)
     const guest = { label, ref, mark: seen.mark }
-    const services = health.containers.map((name): Owner => ({ kind: 'container', name }))
+    const services = health.containers.map((name): ServiceOwner => ({ kind: 'container', name }))
     const checks = health.checks.filter((name) =>
       site.checksOf(vmid).some(({ check }) => check.name === name),
     )
-    const cure = planCure(site, ref, { services, failing: [], wasDown: true })
+    const cure = planGoal(site, ref, { services, failing: [], wasDown: true })
     const going = describeGoingBack({ site, ref }, expected, at)
     const trial = {
       guest,

@@ -16,13 +16,13 @@ import { flagsOf } from '../../jobs/updates/guest-notes.ts'
 import { MOST_JOBS, updatesTarget, windowOf } from '../../jobs/updates/results.ts'
 import { listsDue, lookWhereDue } from '../../jobs/updates/schedule/look.ts'
 import {
-  type Item,
   keyOfItem,
-  type Progress,
   progressOf,
+  type ScheduledUpdate,
+  type ScheduleProgress,
 } from '../../jobs/updates/schedule/progress.ts'
 import { type Summary, summaryOf } from '../../jobs/updates/schedule/report.ts'
-import type { Run } from '../../jobs/updates/schedule/store.ts'
+import type { ScheduleRun } from '../../jobs/updates/schedule/store.ts'
 import type { KillSwitch } from '../../safety/kill-switch.ts'
 import type { ClusterJobs } from '../cluster-jobs.ts'
 import type { ToolExecutor } from '../types.ts'
@@ -63,7 +63,7 @@ export const createScheduledUpdates = (
     tools.call({ tool, args: id ? { ...args, cluster: id } : args, caller: SCHEDULE })
 
   /** The open run. A window that Jarvis has missed gets one too, which only reports that. */
-  const currentRun = (): Run | undefined => {
+  const currentRun = (): ScheduleRun | undefined => {
     const [schedule, before, now] = [schedules.of(id), schedules.runOf(id), clock.now()]
     if (before && !before.report) return before
     if (!schedule) return undefined
@@ -75,7 +75,7 @@ export const createScheduledUpdates = (
     return run
   }
 
-  const start = async (run: Run, item: Item): Promise<void> => {
+  const start = async (run: ScheduleRun, item: ScheduledUpdate): Promise<void> => {
     const object = guestKey(id, item.guest.vmid)
     await presence.read(object)
     if (presence.of(object) || !mayAct()) return
@@ -90,7 +90,7 @@ export const createScheduledUpdates = (
   }
 
   /** The guest that has waited longest comes first, so that failures of others cannot keep it waiting. */
-  const nextOf = (ready: readonly Item[]): Item | undefined => {
+  const nextOf = (ready: readonly ScheduledUpdate[]): ScheduledUpdate | undefined => {
     const rehearsed = ready.find(({ rehearsal }) => rehearsal)
     if (rehearsed || ready.length < 2) return rehearsed ?? ready[0]
     const recent = jobs
@@ -98,7 +98,7 @@ export const createScheduledUpdates = (
       .flatMap((job) =>
         windowOf(job) ? (job.input as GuestsInput).guests.map(({ ref }) => ref.vmid) : [],
       )
-    const idleFor = ({ guest }: Item) =>
+    const idleFor = ({ guest }: ScheduledUpdate) =>
       recent.includes(guest.vmid) ? recent.indexOf(guest.vmid) : recent.length
     return ready.toSorted((a, b) => idleFor(b) - idleFor(a))[0]
   }
@@ -121,7 +121,7 @@ export const createScheduledUpdates = (
   }
 
   const report = (
-    run: Run,
+    run: ScheduleRun,
     { subject, text, isBad }: Summary,
     also: readonly 'approval'[] = [],
   ): void => {
@@ -140,7 +140,7 @@ export const createScheduledUpdates = (
     })
   }
 
-  const reportMissed = (run: Run): void => {
+  const reportMissed = (run: ScheduleRun): void => {
     report(run, {
       subject: 'Scheduled updates have not run',
       text: describeMissed(run.bounds, run, timeZone, clock.now()),
@@ -148,7 +148,7 @@ export const createScheduledUpdates = (
     })
   }
 
-  const conclude = async (run: Run, progress: Progress): Promise<void> => {
+  const conclude = async (run: ScheduleRun, progress: ScheduleProgress): Promise<void> => {
     const isStopped = stop.state().pressed
     const schedule = schedules.of(id)
     const mayAsk =

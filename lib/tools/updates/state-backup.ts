@@ -6,12 +6,12 @@ import type { StateBackup } from '../../jobs/updates/guest-notes.ts'
 import { planBackup } from '../backups/plan-backup.ts'
 import type { ToolContext } from '../define-tool.ts'
 import { clusterJobsOf } from '../start-job.ts'
-import type { Guest, WayPlan } from './guest-plan.ts'
+import type { GuestToUpdate, WayPlan } from './guest-plan.ts'
 
 /** Never throws, because the update itself does not need that backup. */
 export const planStateBackup = async (
   context: ToolContext,
-  guest: Guest,
+  guest: GuestToUpdate,
   { saveTo }: Pick<WayPlan, 'saveTo'>,
 ): Promise<StateBackup> => {
   const { clusterJobs, site } = clusterJobsOf(context)

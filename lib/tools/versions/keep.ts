@@ -5,7 +5,7 @@ import { messageOf } from '../../base/errors.ts'
 import { count, someOf } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
-import type { Outcome } from '../../cluster/proxmox/types.ts'
+import type { WriteOutcome } from '../../cluster/proxmox/types.ts'
 import { findMachine, nameMachine, namePlace } from '../../cluster/state/machines.ts'
 import { holdInside } from '../../jobs/steps/holds.ts'
 import type { JobSite } from '../../jobs/steps/types.ts'
@@ -95,7 +95,7 @@ const prepareRun = (
     return plan ? undefined : `There is nothing to copy or delete ${namePlace(guest)}.`
   }
   const mustGiveWay = (): boolean => !clusterJobs.versionConsent.read() || isHeld()
-  const carryOut = async ({ stopped, closing }: Signals): Promise<Outcome> => {
+  const carryOut = async ({ stopped, closing }: Signals): Promise<WriteOutcome> => {
     const mustEnd = (): boolean =>
       stopped.aborted || (keep.length + renew.length > 0 && mustGiveWay())
     try {

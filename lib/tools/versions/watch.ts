@@ -5,7 +5,7 @@ import { messageOf } from '../../base/errors.ts'
 import { isKeyOf, parseKey } from '../../base/keys.ts'
 import type { Log } from '../../base/log.ts'
 import { keyIn, type SiteId, splitKey } from '../../base/sites.ts'
-import type { Sighting } from '../../cluster/changes/services/surveyor.ts'
+import type { SurveySighting } from '../../cluster/changes/services/surveyor.ts'
 import { hasSupervisor } from '../../cluster/inside/home-assistant.ts'
 import type { Inside } from '../../cluster/inside/types.ts'
 import { machineKey } from '../../cluster/machine.ts'
@@ -20,7 +20,7 @@ import { findDuePlan } from './keep.ts'
 
 /** An `object` is the key of a machine with its site. */
 export type VersionWatch = {
-  record(site: SiteId, key: string, sighting: Sighting): void
+  record(site: SiteId, key: string, sighting: SurveySighting): void
   followLook(object: string, inside: Inside): void
   /** Proxmox tells of a container's tight disk minutes before the next look would. */
   followPoll(site: SiteId): void

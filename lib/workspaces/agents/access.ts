@@ -7,9 +7,9 @@ import { paths } from '../../base/urls.ts'
 import type { Keys, NewKey } from '../../safety/accounts/tokens.ts'
 import type { TaintStore } from '../../safety/taint.ts'
 import { LONGEST_RUN_MS } from './limits.ts'
-import type { ClaudeTarget, Run } from './types.ts'
+import type { ClaudeRun, ClaudeTarget } from './types.ts'
 
-export type Grant = {
+export type ClaudeGrant = {
   /** Exactly one login, because a stray key would win over it; none for a subscription. */
   env: Record<string, string>
   /** MCP servers by name, with their secrets. */
@@ -21,15 +21,15 @@ export type Grant = {
 /** Where an environment reaches Jarvis, and the PEM of the authority that it has to trust there. */
 export type OwnUrl = { url: string; authority?: string | undefined }
 
-export type Access = {
+export type ClaudeAccess = {
   /** `address`: where the environment reaches Jarvis. Throws `unauthorized` if there is no login. */
-  grant(run: Run, target: ClaudeTarget, address: string, owner?: NewKey['owner']): Grant
+  grant(run: ClaudeRun, target: ClaudeTarget, address: string, owner?: NewKey['owner']): ClaudeGrant
   /** The stored secrets that runs of an environment know, to mask them. */
   secretsOf(target: ClaudeTarget): string[]
   /** Whether a subscription pays for the runs of an environment. */
   isSubscription(target: ClaudeTarget): boolean
   /** Ends the token of a run. Can be repeated. */
-  revoke(run: Run): void
+  revoke(run: ClaudeRun): void
 }
 
 type Options = {
@@ -49,7 +49,7 @@ type Options = {
 const SETUP_TOKEN = 'claude-token'
 export const API_KEY = 'claude-key'
 
-export const createAccess = (options: Options): Access => {
+export const createAccess = (options: Options): ClaudeAccess => {
   const { tokens, taint, readSecret, fillSecrets } = options
 
   const storedLogin = (target: ClaudeTarget): Record<string, string> | undefined => {
@@ -76,7 +76,11 @@ export const createAccess = (options: Options): Access => {
     JSON.parse(JSON.stringify(settings.mcp), (_, value) =>
       typeof value === 'string' ? fillSecrets(value, from) : value,
     ) as Record<string, unknown>
-  const createToken = (run: Run, { name, settings }: ClaudeTarget, owner: NewKey['owner']) => {
+  const createToken = (
+    run: ClaudeRun,
+    { name, settings }: ClaudeTarget,
+    owner: NewKey['owner'],
+  ) => {
     const family = runFamilyOf(name)
     taint.taint(family, `the files of ${name}`)
     return tokens.create({

@@ -4,8 +4,8 @@ import { agentOf } from '../../base/agents.ts'
 import { hours } from '../../base/clock.ts'
 import { duration } from '../../base/format.ts'
 import { paths } from '../../base/urls.ts'
-import type { Message } from '../../incidents/alerts/types.ts'
-import type { Question, Run, RunState } from './types.ts'
+import type { AlertMessage } from '../../incidents/alerts/types.ts'
+import type { ClaudeQuestion, ClaudeRun, RunState } from './types.ts'
 
 const FAILURES: Partial<Record<RunState, string>> = {
   login: 'needs a login',
@@ -15,34 +15,42 @@ const FAILURES: Partial<Record<RunState, string>> = {
 }
 
 /** How a run has ended badly, for the incident of its job. */
-export const failureOf = ({ state }: Run): string => FAILURES[state] ?? 'has failed'
+export const failureOf = ({ state }: ClaudeRun): string => FAILURES[state] ?? 'has failed'
 
 /** Questions of one run within an hour. Those that a person has allowed do not count. */
 const MOST_ALERTS = 10
 
 /** Jarvis answers forbidden questions itself, without an alert. */
-const counts = ({ answer }: Question) => !answer?.allowed && answer?.by !== 'Jarvis'
+const counts = ({ answer }: ClaudeQuestion) => !answer?.allowed && answer?.by !== 'Jarvis'
 
 /** `link`: makes a URL of a path. */
 export const createRunAlerts = (
-  tell: (message: Message) => unknown,
+  tell: (message: AlertMessage) => unknown,
   link: (path: string) => string,
 ) => {
-  const about = (run: Run, what: string, message: Pick<Message, 'topic' | 'severity' | 'text'>) =>
+  const about = (
+    run: ClaudeRun,
+    what: string,
+    message: Pick<AlertMessage, 'topic' | 'severity' | 'text'>,
+  ) =>
     void tell({
       ...message,
       subject: `${agentOf(run.options).name} in ${run.environment} ${what}`,
       url: link(paths.claudeRun(run.id)),
     })
   return {
-    asks: (run: Run) =>
+    asks: (run: ClaudeRun) =>
       about(run, 'has a question', {
         topic: 'approval',
         severity: 'warn',
         text: `Run ${run.id} needs your answer.`,
       }),
     /** False for a question beyond the limit; one alert says so. `all`: the questions of the run. */
-    admit(run: Run, { request, askedAt }: Question, all: readonly Question[]): boolean {
+    admit(
+      run: ClaudeRun,
+      { request, askedAt }: ClaudeQuestion,
+      all: readonly ClaudeQuestion[],
+    ): boolean {
       const recent = all.filter((one) => one.askedAt > askedAt - hours(1) && counts(one))
       const earlier = recent.filter((one) => one.request !== request).length
       if (earlier === MOST_ALERTS)
@@ -53,10 +61,10 @@ export const createRunAlerts = (
         })
       return earlier < MOST_ALERTS
     },
-    nearLimit: (run: Run, text: string) =>
+    nearLimit: (run: ClaudeRun, text: string) =>
       about(run, 'is near its limit', { topic: 'warning', severity: 'warn', text }),
     /** A failure is told by the incident of its job. */
-    ended(run: Run) {
+    ended(run: ClaudeRun) {
       if (run.state !== 'done' || run.options.inTerminal) return
       const text = `Run ${run.id} has cost $${run.usd.toFixed(2)} and is ready for review.`
       about(run, 'is done', { topic: 'approval', severity: 'info', text })

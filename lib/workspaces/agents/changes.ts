@@ -4,11 +4,11 @@ import { AppError } from '../../base/errors.ts'
 import { clean } from '../../base/log.ts'
 import type { Ssh } from '../../cluster/ssh/ssh.ts'
 import { WITHOUT_HOOKS, WITHOUT_SETTINGS, WITHOUT_SUBMODULES } from '../plain-git.ts'
-import { EMPTY_TREE, findOlderFiles, joinUnseen, READ_START, type Start } from './older-files.ts'
+import { EMPTY_TREE, findOlderFiles, joinUnseen, READ_START, type RunStart } from './older-files.ts'
 import { labelled, quoted, quotedPath } from './runner.ts'
 
 /** A folder in an environment. */
-export type Place = { host: string; folder: string }
+export type EnvironmentFolder = { host: string; folder: string }
 
 /**
  * `tree`: all files that git does not ignore, committed or not. `at`: seconds by the clock of the environment.
@@ -21,43 +21,43 @@ export type RepositoryState = {
   at: number
   branch: string
   /** Only the base of a run has them, and not if an earlier release has recorded it. */
-  starts?: Start[]
+  starts?: RunStart[]
 }
 
 /** Without `base`, the changes begin at the last commit. Without `last`, they end now. */
-export type Span = { base?: RepositoryState | undefined; last?: RepositoryState | undefined }
+export type CommitRange = { base?: RepositoryState | undefined; last?: RepositoryState | undefined }
 
 /** `commits`: the subjects of those that the remote lacks. */
 export type Remote = { url: string; defaultBranch: string | undefined; commits: string[] }
 
 export type ChangeTools = {
   /** Throws `conflict` with the code `no-repository`, and like `Ssh.exec`. */
-  readState(place: Place): Promise<RepositoryState>
+  readState(place: EnvironmentFolder): Promise<RepositoryState>
   /** Works without a repository too. */
-  readStart(place: Place): Promise<Omit<Start, 'tree'>>
+  readStart(place: EnvironmentFolder): Promise<Omit<RunStart, 'tree'>>
   /** The present branch, the counts of all files, and the beginning of the diff. Throws like `readState`. */
-  read(place: Place, span: Span): Promise<string>
+  read(place: EnvironmentFolder, span: CommitRange): Promise<string>
   /** A file for `git apply`. Throws like `readState`, and `conflict` above `most` bytes. */
-  patch(place: Place, span: Span, most?: number): Promise<string>
+  patch(place: EnvironmentFolder, span: CommitRange, most?: number): Promise<string>
   /** Commits the files of the span on a new branch, or on the present one if it has this name. Throws `failed`. */
   commit(
-    place: Place,
-    span: Span,
+    place: EnvironmentFolder,
+    span: CommitRange,
     options: { branch: string; message: string; author: string },
   ): Promise<void>
   /** The subjects of the commits that `discard` would drop. */
-  listDropped(place: Place, span: Span): Promise<string[]>
+  listDropped(place: EnvironmentFolder, span: CommitRange): Promise<string[]>
   /** The files that `discard` would leave, because they may be older than the run. */
-  listOlder(place: Place, span: Span): Promise<string[]>
+  listOlder(place: EnvironmentFolder, span: CommitRange): Promise<string[]>
   /** Takes back the changes of the span, and keeps them in git. Throws `conflict` if later changes overlap them. */
-  discard(place: Place, span: Span, run: number): Promise<void>
+  discard(place: EnvironmentFolder, span: CommitRange, run: number): Promise<void>
   /** Brings back what `discard` has kept. Throws `conflict` if that is gone, or later changes overlap it. */
-  undoDiscard(place: Place, span: Span, run: number): Promise<void>
-  readRemote(place: Place, commit: string): Promise<Remote>
+  undoDiscard(place: EnvironmentFolder, span: CommitRange, run: number): Promise<void>
+  readRemote(place: EnvironmentFolder, commit: string): Promise<Remote>
   /** Never by force. */
-  push(place: Place, commit: string, branch: string): Promise<void>
+  push(place: EnvironmentFolder, commit: string, branch: string): Promise<void>
   /** Makes a worktree on a new branch, unless it exists. Throws like `read`. */
-  addWorktree(place: Place, options: { folder: string; branch: string }): Promise<void>
+  addWorktree(place: EnvironmentFolder, options: { folder: string; branch: string }): Promise<void>
 }
 
 /** Of one command; below the limit of `Ssh.exec`. */
@@ -69,7 +69,7 @@ const TREE_NOW = `$(${WITHOUT_SETTINGS}git add -A && git write-tree)`
 const STATE = /^([0-9a-f]+) ([0-9a-f]*) ([0-9a-f]*) (\d+) (.*)/
 
 /** Sets `$from` and `$to`, and goes to the top of the repository. */
-const treesOf = ({ base, last }: Span): string => {
+const treesOf = ({ base, last }: CommitRange): string => {
   const committed = `$(git rev-parse -q --verify 'HEAD^{tree}' || echo ${EMPTY_TREE})`
   const from = base ? base.tree || EMPTY_TREE : committed
   return `cd "$(git rev-parse --show-toplevel)" && from=${from} && to=${last?.tree ?? TREE_NOW} || exit 1
@@ -83,7 +83,7 @@ const DIFF = 'git -c core.quotePath=false diff-tree -r -p --no-color'
  * Succeeds if the commits since the start are the run's own: they are the newest, younger than the run,
  * and on no remote. A run may also have switched to a branch with older work.
  */
-const mayDrop = ({ base, last }: Span): string => {
+const mayDrop = ({ base, last }: CommitRange): string => {
   if (!base?.commit || !last?.commit) return 'false'
   const range = `${base.commit}..HEAD`
   return `[ "$(git rev-parse HEAD)" = ${last.commit} ] && git merge-base --is-ancestor ${base.commit} HEAD &&
@@ -91,7 +91,7 @@ const mayDrop = ({ base, last }: Span): string => {
 }
 
 /** Earlier releases have recorded whole seconds. Without any time, every file may be older than the run. */
-export const startsOf = ({ base }: Span): Start[] =>
+export const startsOf = ({ base }: CommitRange): RunStart[] =>
   base?.starts ?? [
     {
       tree: base?.tree ?? '$from',
@@ -132,7 +132,7 @@ const REFUSE_PROGRAMS = `! GIT_CONFIG_NOSYSTEM=1 git config --name-only --get-re
 
 export const createChangeTools = (ssh: Pick<Ssh, 'exec'>): ChangeTools => {
   const runInFolder = async (
-    { host, folder }: Place,
+    { host, folder }: EnvironmentFolder,
     label: string,
     script: string,
     input?: string,
@@ -178,7 +178,7 @@ export const createChangeTools = (ssh: Pick<Ssh, 'exec'>): ChangeTools => {
   const git: typeof runInFolder = (place, label, script, input) =>
     runInFolder(place, label, `git rev-parse --git-dir >/dev/null || exit 65\n${script}`, input)
 
-  const readPatch = async (place: Place, file: string): Promise<string> => {
+  const readPatch = async (place: EnvironmentFolder, file: string): Promise<string> => {
     const pieces: Buffer[] = []
     for (let offset = 0; offset <= LONGEST_PATCH; offset += MOST_BYTES) {
       const piece = await git(

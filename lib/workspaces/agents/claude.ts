@@ -11,7 +11,7 @@ import { AppError, messageOf } from '../../base/errors.ts'
 import type { Job, JobRequester } from '../../base/job.ts'
 import { keyOf } from '../../base/keys.ts'
 import { createMask } from '../../base/mask/mask.ts'
-import type { Message } from '../../incidents/alerts/types.ts'
+import type { AlertMessage } from '../../incidents/alerts/types.ts'
 import type { CommandPolicy } from '../../safety/commands/command-policy.ts'
 import type { KillSwitch } from '../../safety/kill-switch.ts'
 import type { OwnUrl } from './access.ts'
@@ -19,14 +19,14 @@ import { createRunAlerts } from './alerts.ts'
 import { createChangeTools } from './changes.ts'
 import { driverOf, requireSupport } from './drivers/driver.ts'
 import { createRunJobs, type RunJobsOptions } from './job.ts'
-import { createLimits, type Limits, type LimitsOptions, requireRest } from './limits.ts'
+import { type ClaudeLimits, createLimits, type LimitsOptions, requireRest } from './limits.ts'
 import { type ClaudeLogin, createClaudeLogin } from './login.ts'
 import { createQuestions, type Questions } from './questions.ts'
 import { createRelay, type Relay, type RelayOptions } from './relay.ts'
 import { createReview, type Review } from './review.ts'
 import { createRunner } from './runner.ts'
 import { createRunStore, type RunQuery, type RunStore } from './store.ts'
-import type { ClaudeTargets, Question, Run, RunOptions } from './types.ts'
+import type { ClaudeQuestion, ClaudeRun, ClaudeTargets, RunOptions } from './types.ts'
 
 /**
  * What a person or a tool asks for; the file of the environment fills in the rest. `isApproved`: a person
@@ -41,12 +41,12 @@ export type Claude = {
    * Starts a run. Throws `not-found`, `invalid`, `busy` if a limit is reached, and `conflict` while another
    * run works in the same folder.
    */
-  dispatch(wanted: Dispatch, by: JobRequester): Run
+  dispatch(wanted: Dispatch, by: JobRequester): ClaudeRun
   /** Goes on with the session of an ended run, by default with the rest of its budget. Throws like `dispatch`. */
-  resume(run: number, wanted: Partial<Dispatch>, by: JobRequester): Run
+  resume(run: number, wanted: Partial<Dispatch>, by: JobRequester): ClaudeRun
   /** Throws `not-found`. */
-  run(id: number): Run
-  list(query?: RunQuery): Run[]
+  run(id: number): ClaudeRun
+  list(query?: RunQuery): ClaudeRun[]
   /** Throws `not-found`, and `conflict` if the environment is not ready. */
   target: ClaudeTargets['named']
   targets: ClaudeTargets['list']
@@ -55,9 +55,9 @@ export type Claude = {
   relay: Relay['forward']
   /** Whether the token with this id belongs to a run whose file lets it use Jarvis' MCP. */
   mayUseMcp(token: string): boolean
-  spentToday: Limits['today']
+  spentToday: ClaudeLimits['today']
   /** The run that works in the folder of this one now; it may be the same. */
-  writerOf(run: Run): Run | undefined
+  writerOf(run: ClaudeRun): ClaudeRun | undefined
   /** The paragraphs that Claude has written, the newest last. */
   said(run: number): string[]
   review: Review
@@ -79,13 +79,13 @@ export type Claude = {
   /** Once the server listens: takes up what a restart has interrupted. Call it before `Jobs.recover`. */
   recover(server: Listening): void
   /** Undefined if the run was deleted. */
-  runOfJob(job: Pick<Job, 'input'>): Run | undefined
+  runOfJob(job: Pick<Job, 'input'>): ClaudeRun | undefined
   /** Sends an alert about a question that did not become an approval. */
-  announce(question: Question): void
+  announce(question: ClaudeQuestion): void
   /** Whether a new question may cause an alert or an approval. */
-  admitAlert(question: Question): boolean
+  admitAlert(question: ClaudeQuestion): boolean
   /** Calls back when a question waits for a person, and when any was answered. */
-  onQuestion(listener: (question: Question) => void): () => void
+  onQuestion(listener: (question: ClaudeQuestion) => void): () => void
   sweep(): number
   close(): void
 }
@@ -99,7 +99,7 @@ export type ClaudeOptions = RunJobsOptions &
     db: Db
     stop: Pick<KillSwitch, 'state' | 'signal'>
     shell: Pick<CommandPolicy, 'judge'>
-    tell(message: Message): unknown
+    tell(message: AlertMessage): unknown
     /** Takes the settings of the agent from the file. Throws `conflict` if they need an approval. */
     rereadFile(environment: string, isApproved: boolean): void
     /** The URL of Jarvis for an environment that sees it under this IP address. */
@@ -126,7 +126,7 @@ export const createClaude = (options: ClaudeOptions): Claude => {
     const { readEvents } = driverOf(find(id).options)
     return store.lines(id).flatMap(({ line }) => readEvents(line))
   }
-  const agentSessionOf = ({ id, options }: Run) =>
+  const agentSessionOf = ({ id, options }: ClaudeRun) =>
     options.agentSession ?? eventsOf(id).find((event) => event.type === 'session')?.id
 
   const runner = createRunner(ssh)
@@ -138,7 +138,7 @@ export const createClaude = (options: ClaudeOptions): Claude => {
   const login = createClaudeLogin({ ...options, onExpiry: alerts.loginEnds })
   const limits = createLimits(options, { store, clock, findTarget, onWarning: alerts.nearLimit })
   const relay = createRelay(options, { store, limits })
-  const questionListeners = new Set<(question: Question) => void>()
+  const questionListeners = new Set<(question: ClaudeQuestion) => void>()
   const questions = createQuestions({
     ...options,
     store,
@@ -156,10 +156,13 @@ export const createClaude = (options: ClaudeOptions): Claude => {
     onDone: (run) => deliverQueued(run),
   })
 
-  const writerOf = ({ environment, options: { folder } }: Pick<Run, 'environment' | 'options'>) =>
+  const writerOf = ({
+    environment,
+    options: { folder },
+  }: Pick<ClaudeRun, 'environment' | 'options'>) =>
     store.open().find((run) => run.environment === environment && run.options.folder === folder)
 
-  const requireRoom = (run: Pick<Run, 'environment' | 'options'>) => {
+  const requireRoom = (run: Pick<ClaudeRun, 'environment' | 'options'>) => {
     const writer = writerOf(run)
     if (writer)
       throw new AppError('conflict', `Run ${writer.id} is still running in this folder.`, {
@@ -172,7 +175,7 @@ export const createClaude = (options: ClaudeOptions): Claude => {
       })
   }
 
-  const start = (wanted: Dispatch, by: JobRequester, earlier?: Run): Run => {
+  const start = (wanted: Dispatch, by: JobRequester, earlier?: ClaudeRun): ClaudeRun => {
     options.rereadFile(wanted.environment, wanted.isApproved === true)
     const target = targets.named(wanted.environment)
     const { settings } = target
@@ -242,7 +245,7 @@ export const createClaude = (options: ClaudeOptions): Claude => {
   }
 
   /** A message that cannot be delivered stays in the form of its run. */
-  const deliverQueued = ({ id, queued }: Run): void => {
+  const deliverQueued = ({ id, queued }: ClaudeRun): void => {
     try {
       if (queued) resume(id, { prompt: queued.text }, queued.by)
     } catch (error) {

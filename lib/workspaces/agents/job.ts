@@ -10,18 +10,18 @@ import { createMask } from '../../base/mask/mask.ts'
 import type { Ssh } from '../../cluster/ssh/ssh.ts'
 import type { Jobs } from '../../jobs/jobs.ts'
 import { defineJob, type StepContext } from '../../jobs/types.ts'
-import type { Access, OwnUrl } from './access.ts'
+import type { ClaudeAccess, OwnUrl } from './access.ts'
 import { createChangeTools } from './changes.ts'
 import { driverOf, requireSupport } from './drivers/driver.ts'
 import { checkVersion, ownAddressIn, readNotes } from './launch.ts'
-import { type Limits, LONGEST_RUN_MS } from './limits.ts'
+import { type ClaudeLimits, LONGEST_RUN_MS } from './limits.ts'
 import { type ClaudeLogin, loginWarning } from './login.ts'
 import type { Questions } from './questions.ts'
 import type { Relay } from './relay.ts'
 import type { Review } from './review.ts'
 import type { ProcessRef, Runner } from './runner.ts'
 import type { RunStore } from './store.ts'
-import type { ClaudeTargets, Run } from './types.ts'
+import type { ClaudeRun, ClaudeTargets } from './types.ts'
 import { requireDone, type WatchEnd, type Watcher, watchRun } from './watch.ts'
 
 export type RunJobsOptions = {
@@ -30,7 +30,7 @@ export type RunJobsOptions = {
   jobs: Pick<Jobs, 'register' | 'start' | 'openOn'>
   ssh: Pick<Ssh, 'exec'>
   targets: ClaudeTargets
-  access: Access
+  access: ClaudeAccess
   /** Whether Proxmox says that an environment is stopped, or it is deleted. */
   isOff(environment: string): boolean
 }
@@ -38,7 +38,7 @@ export type RunJobsOptions = {
 type Parts = {
   store: RunStore
   runner: Runner
-  limits: Limits
+  limits: ClaudeLimits
   relay: Relay
   login: ClaudeLogin
   questions: Questions
@@ -46,13 +46,13 @@ type Parts = {
   refOf(run: number): ProcessRef
   /** The URL of Jarvis for an environment that sees it under this IP address. */
   urlFor(address: string): Promise<OwnUrl>
-  onEnd(run: Run): void
+  onEnd(run: ClaudeRun): void
   /** The run is done, and its folder is free for the next one. */
-  onDone(run: Run): void
+  onDone(run: ClaudeRun): void
 }
 
 type Input = { run: number }
-type Step = StepContext<Input>
+type ClaudeStepContext = StepContext<Input>
 
 /** After a run was cancelled, its costs may take a moment. */
 const LAST_RESULT_MS = seconds(30)
@@ -78,7 +78,7 @@ export const createRunJobs = (options: RunJobsOptions, parts: Parts) => {
     questions.drop(id)
     parts.onEnd(store.require(id))
   }
-  const watch = (run: Run, signal: AbortSignal, report: Watcher['report']) => {
+  const watch = (run: ClaudeRun, signal: AbortSignal, report: Watcher['report']) => {
     const watcher: Watcher = {
       clock,
       runner,
@@ -98,7 +98,7 @@ export const createRunJobs = (options: RunJobsOptions, parts: Parts) => {
     return watchRun(watcher, { run, ref: refOf(run.id) }, signal)
   }
 
-  const stopAndWait = async (run: Run): Promise<WatchEnd> => {
+  const stopAndWait = async (run: ClaudeRun): Promise<WatchEnd> => {
     const limit = new AbortController()
     const cancel = clock.after(LAST_RESULT_MS, () => limit.abort(new Error('too late')))
     try {
@@ -115,7 +115,7 @@ export const createRunJobs = (options: RunJobsOptions, parts: Parts) => {
     }
   }
   /** Its job has ended before the run: no process may go on unseen. `failure`: why the job failed. */
-  const abandon = (run: Run, failure?: string) => {
+  const abandon = (run: ClaudeRun, failure?: string) => {
     const end = async () => {
       const stopped = stopAndWait(run)
       endAccess(run.id)
@@ -132,12 +132,12 @@ export const createRunJobs = (options: RunJobsOptions, parts: Parts) => {
     )
   }
 
-  const requireOpen = ({ input }: Step) => {
+  const requireOpen = ({ input }: ClaudeStepContext) => {
     const run = store.require(input.run)
     if (run.endedAt) throw new AppError('conflict', 'This run has ended. Resume it on its page.')
     return { run, target: targets.named(run.environment) }
   }
-  const prepare = async (step: Step) => {
+  const prepare = async (step: ClaudeStepContext) => {
     const { run, target } = requireOpen(step)
     const { version, warning } = await checkVersion(ssh, target)
     const { auth, workdir } = target.settings
@@ -155,7 +155,7 @@ export const createRunJobs = (options: RunJobsOptions, parts: Parts) => {
       )
     return `${agentOf(run.options).name} ${version}`
   }
-  const launch = async (step: Step) => {
+  const launch = async (step: ClaudeStepContext) => {
     const { run, target } = requireOpen(step)
     if (step.attempt > 1 && (await runner.hasStarted(refOf(run.id)))) return
     requireSupport(run.options, target)
@@ -173,7 +173,7 @@ export const createRunJobs = (options: RunJobsOptions, parts: Parts) => {
     await runner.start(refOf(run.id), { ...launched, authority })
     if (run.options.inTerminal) store.change(run.id, { state: 'working' })
   }
-  const work = async (step: Step) => {
+  const work = async (step: ClaudeStepContext) => {
     const { run } = requireOpen(step)
     const end = await watch(run, step.signal, step.report)
     endAccess(run.id)
@@ -229,4 +229,5 @@ export const createRunJobs = (options: RunJobsOptions, parts: Parts) => {
 }
 
 /** One run at a time works in a folder, and so in a session, which never changes its folder. */
-const targetOf = ({ environment, options }: Run) => keyOf('claude', environment, options.folder)
+const targetOf = ({ environment, options }: ClaudeRun) =>
+  keyOf('claude', environment, options.folder)

@@ -3,7 +3,7 @@ import { type Clock, hours } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
 import type { ModelUsage } from './protocol.ts'
 import type { RunStore } from './store.ts'
-import type { ClaudeSettings, ClaudeTarget, Run } from './types.ts'
+import type { ClaudeRun, ClaudeSettings, ClaudeTarget } from './types.ts'
 
 /** How long a run may take in all. */
 export const LONGEST_RUN_MS = hours(24)
@@ -17,11 +17,11 @@ const LEAST_USD = 0.01
 export type Charge = ModelUsage & { exact: boolean; tookMs: number }
 
 /** Amounts in US dollars. */
-export type Limits = {
+export type ClaudeLimits = {
   /** The budget of a new run, with a warning if it had to be cut. Throws `busy` if nothing is left. */
   budgetFor(target: ClaudeTarget, wanted: number): { budgetUsd: number; warning?: string }
   /** What a run may still spend; 0 or less: nothing. */
-  leftFor(run: Run): number
+  leftFor(run: ClaudeRun): number
   /** `forRun`: the budget that a new run would get, which the limit for all agents can lower too. */
   today(target: ClaudeTarget): { spent: number; limit: number; forRun: number }
   /** Adds to the costs of a run and to those of all models, and warns at 80 % of a limit. */
@@ -32,7 +32,7 @@ export type Limits = {
 
 export type LimitsOptions = {
   /** Called in the transaction that charges the run. */
-  recordCosts(run: Run, charge: Charge): void
+  recordCosts(run: ClaudeRun, charge: Charge): void
   /** US dollars that all agents may still spend today and this month; Infinity without a limit. */
   leftInAll(): number
   /** Start of the day, in ms. */
@@ -43,10 +43,10 @@ type Parts = {
   store: RunStore
   clock: Clock
   findTarget(name: string): ClaudeTarget | undefined
-  onWarning(run: Run, text: string): void
+  onWarning(run: ClaudeRun, text: string): void
 }
 
-export const createLimits = (options: LimitsOptions, parts: Parts): Limits => {
+export const createLimits = (options: LimitsOptions, parts: Parts): ClaudeLimits => {
   const { store, clock, findTarget } = parts
   const today = ({ name, settings }: ClaudeTarget) => ({
     spent: store.spentSince(name, options.dayStart()),
@@ -70,7 +70,7 @@ export const createLimits = (options: LimitsOptions, parts: Parts): Limits => {
       : { left: inAll, name: 'the limit for all agents', setting: 'llm.agentBudget in jarvis.yaml' }
   }
 
-  const warningsOf = (run: Run, added: number): string[] => {
+  const warningsOf = (run: ClaudeRun, added: number): string[] => {
     const target = findTarget(run.environment)
     const own = { spent: run.usd, limit: run.options.budgetUsd, of: 'this run' }
     return [own, ...(target ? [{ ...today(target), of: 'today' }] : [])]
@@ -78,7 +78,7 @@ export const createLimits = (options: LimitsOptions, parts: Parts): Limits => {
       .map(({ spent, limit, of }) => `${usd(spent)} of ${usd(limit)} for ${of} are spent.`)
   }
 
-  const charge: Limits['charge'] = (id, charge) =>
+  const charge: ClaudeLimits['charge'] = (id, charge) =>
     store.tx(() => {
       store.addCosts(id, { at: clock.now(), usd: charge.usd })
       const run = store.find(id)!
@@ -123,7 +123,7 @@ export const createLimits = (options: LimitsOptions, parts: Parts): Limits => {
 }
 
 /** What a run has left for a resume, in US dollars. Throws `conflict` if it is spent. */
-export const requireRest = (run: Run): number => {
+export const requireRest = (run: ClaudeRun): number => {
   if (restOf(run) >= LEAST_USD) return restOf(run)
   throw new AppError('conflict', `Run ${run.id} has spent its ${usd(run.options.budgetUsd)}.`, {
     next: 'Resume it with a new budget.',
@@ -131,9 +131,9 @@ export const requireRest = (run: Run): number => {
 }
 
 /** Leaves room for a last answer that exceeds the budget. */
-const mostBelievedOf = (run: Run) => run.options.budgetUsd * 2 + 1
-const restOf = (run: Run) => Math.max(0, run.options.budgetUsd - run.usd)
-const restOfAll = (runs: readonly Run[]) => runs.reduce((sum, run) => sum + restOf(run), 0)
+const mostBelievedOf = (run: ClaudeRun) => run.options.budgetUsd * 2 + 1
+const restOf = (run: ClaudeRun) => Math.max(0, run.options.budgetUsd - run.usd)
+const restOfAll = (runs: readonly ClaudeRun[]) => runs.reduce((sum, run) => sum + restOf(run), 0)
 const dailyLimitOf = ({ daily_usd, budget_usd }: ClaudeSettings) =>
   daily_usd ?? budget_usd * BUDGETS_A_DAY
 const usd = (amount: number) => `$${amount.toFixed(2)}`

@@ -1,6 +1,6 @@
 /** Splits output that arrives in pieces into lines. */
 
-export type Line = {
+export type OutputLine = {
   /** Bytes before the line. */
   start: number
   /** The line without its line feed; undefined if it was too long. */
@@ -36,8 +36,8 @@ export const createLineReader = (offset: number) => {
       end += bytes
     },
     /** The lines that the piece completes. */
-    read(piece: Buffer): Line[] {
-      const lines: Line[] = []
+    read(piece: Buffer): OutputLine[] {
+      const lines: OutputLine[] = []
       for (let from = 0; from < piece.length; ) {
         const feed = piece.indexOf(10, from)
         if (feed < 0) {

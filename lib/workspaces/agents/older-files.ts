@@ -5,7 +5,7 @@ import { WITHOUT_SETTINGS } from '../plain-git.ts'
  * The start of a run or of a resume. `at` is in seconds, by the clock of the environment. `unseen` has the
  * files and folders that were there but are not in `tree`: git ignored them, or there was no repository.
  */
-export type Start = { tree: string; at: number; unseen: string[] }
+export type RunStart = { tree: string; at: number; unseen: string[] }
 
 export const EMPTY_TREE = '$(git hash-object -t tree /dev/null)'
 
@@ -22,7 +22,7 @@ fi | head -c 150000`
  * A file that git knew under another name is left out, because a discard brings it back under that name.
  * Perl comes with git on Debian and Ubuntu, and `stat` gives 0 for an unknown time of birth.
  */
-export const findOlderFiles = (starts: readonly Start[]): string => {
+export const findOlderFiles = (starts: readonly RunStart[]): string => {
   const byAge = starts.map(({ tree, at }) => `older_than "${tree || EMPTY_TREE}" ${at} || exit 1`)
   return `${WITHOUT_SETTINGS}older_than() {
   stat --printf '' . && git diff-tree -r -z --name-only --diff-filter=A -M100% "$1" "$to" >"$v/added" || return 1
@@ -36,5 +36,5 @@ ${byAge.join('\n')}
 }
 
 /** Returns the input for the lines of `findOlderFiles`. */
-export const joinUnseen = (starts: readonly Start[]): string =>
+export const joinUnseen = (starts: readonly RunStart[]): string =>
   starts.flatMap(({ unseen }) => unseen).join('\0')

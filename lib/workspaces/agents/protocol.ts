@@ -2,7 +2,7 @@
  * The stream-json protocol of Claude Code: reads its events and writes its messages. It is not
  * documented, so nothing else knows its format. Recorded with the versions in `TESTED_VERSIONS`.
  */
-import { type Fields, fields, number, parseObject, text } from './json-fields.ts'
+import { fields, type JsonFields, number, parseObject, text } from './json-fields.ts'
 
 /** Other versions may work; pages show a warning for them. */
 export const TESTED_VERSIONS = ['2.1.328', '2.1.358']
@@ -88,7 +88,7 @@ export const readEvents = (line: string): ClaudeEvent[] => {
   }
 }
 
-const readSystem = (event: Fields): ClaudeEvent[] => {
+const readSystem = (event: JsonFields): ClaudeEvent[] => {
   switch (event.subtype) {
     case 'init':
       return [
@@ -117,20 +117,20 @@ const readSystem = (event: Fields): ClaudeEvent[] => {
   }
 }
 
-const readTyping = ({ type, delta }: Fields): ClaudeEvent[] => {
+const readTyping = ({ type, delta }: JsonFields): ClaudeEvent[] => {
   const { type: kind, text: part } = fields(delta)
   return type === 'content_block_delta' && kind === 'text_delta'
     ? [{ type: 'typing', text: text(part) }]
     : []
 }
 
-const readBlock = (block: Fields): ClaudeEvent[] => {
+const readBlock = (block: JsonFields): ClaudeEvent[] => {
   if (block.type === 'text' && block.text) return [{ type: 'text', text: text(block.text) }]
   if (block.type !== 'tool_use') return []
   return [{ type: 'tool', id: text(block.id), name: text(block.name), input: fields(block.input) }]
 }
 
-const readToolResult = (block: Fields): ClaudeEvent[] => {
+const readToolResult = (block: JsonFields): ClaudeEvent[] => {
   if (block.type !== 'tool_result') return []
   const { content } = block
   const parts = Array.isArray(content) ? content.map((part) => text(fields(part).text)) : []
@@ -145,7 +145,7 @@ const readToolResult = (block: Fields): ClaudeEvent[] => {
   ]
 }
 
-const readQuestion = (request: string, asked: Fields): ClaudeEvent[] => {
+const readQuestion = (request: string, asked: JsonFields): ClaudeEvent[] => {
   if (asked.subtype !== 'can_use_tool' || !request) return []
   const { tool_name: tool, input, description } = asked
   return [
@@ -159,7 +159,7 @@ const readQuestion = (request: string, asked: Fields): ClaudeEvent[] => {
   ]
 }
 
-const readResult = (event: Fields): ClaudeEvent => {
+const readResult = (event: JsonFields): ClaudeEvent => {
   const errors = Array.isArray(event.errors) ? event.errors.map(text).join(' ') : ''
   const said = text(event.result) || errors
   const since = event.model_usage_since_last_result
@@ -174,7 +174,7 @@ const readResult = (event: Fields): ClaudeEvent => {
 }
 
 /** `subtype` is "success" for errors of the API, too; only `is_error` tells. */
-const outcomeOf = (event: Fields, said: string): TurnOutcome => {
+const outcomeOf = (event: JsonFields, said: string): TurnOutcome => {
   const { subtype, terminal_reason: reason, api_error_status: status } = event
   if (subtype === 'error_max_budget_usd') return 'budget'
   if (subtype === 'error_max_turns') return 'turns'
@@ -197,9 +197,9 @@ const readUsage = ([model, value]: [string, unknown]): ModelUsage => {
 }
 
 /** Claude Code repeats errors of the API as a message of this model; the result has them, too. */
-const isSynthetic = (event: Fields) => fields(event.message).model === '<synthetic>'
+const isSynthetic = (event: JsonFields) => fields(event.message).model === '<synthetic>'
 
-const contentOf = (event: Fields): Fields[] => {
+const contentOf = (event: JsonFields): JsonFields[] => {
   const { content } = fields(event.message)
   return Array.isArray(content) ? content.map(fields) : []
 }
@@ -223,18 +223,18 @@ export const promptMessage = (prompt: string) =>
     session_id: '',
   })
 
-export type Answer =
+export type PermissionAnswer =
   | { behavior: 'allow'; updatedInput: Record<string, unknown> }
   /** Claude reads the message. */
   | { behavior: 'deny'; message: string }
 
-export const answerMessage = (request: string, answer: Answer) =>
+export const answerMessage = (request: string, answer: PermissionAnswer) =>
   lineOf({
     type: 'control_response',
     response: { subtype: 'success', request_id: request, response: answer },
   })
 
-export type Choice = {
+export type ClaudeChoice = {
   question: string
   /** One or two words. */
   title: string
@@ -243,7 +243,7 @@ export type Choice = {
 }
 
 /** The questions of the tool AskUserQuestion. */
-export const choicesOf = (input: Record<string, unknown>): Choice[] =>
+export const choicesOf = (input: Record<string, unknown>): ClaudeChoice[] =>
   (Array.isArray(input.questions) ? input.questions : []).map(fields).map((one) => ({
     question: text(one.question),
     title: text(one.header),
@@ -258,4 +258,4 @@ export const choicesOf = (input: Record<string, unknown>): Choice[] =>
 export const chosenAnswer = (
   input: Record<string, unknown>,
   answers: Record<string, string>,
-): Answer => ({ behavior: 'allow', updatedInput: { ...input, answers } })
+): PermissionAnswer => ({ behavior: 'allow', updatedInput: { ...input, answers } })

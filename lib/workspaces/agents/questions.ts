@@ -8,25 +8,29 @@ import type { Log } from '../../base/log.ts'
 import { DOTS } from '../../base/mask/mask.ts'
 import { disarmed } from '../../base/sanitize.ts'
 import type { CommandPolicy } from '../../safety/commands/command-policy.ts'
-import { type Answer, answerMessage, choicesOf } from './protocol.ts'
+import { answerMessage, choicesOf, type PermissionAnswer } from './protocol.ts'
 import type { ProcessRef, Runner } from './runner.ts'
 import type { RunStore } from './store.ts'
-import type { Question } from './types.ts'
+import type { ClaudeQuestion } from './types.ts'
 
 export const ANSWER_WITHIN_MS = minutes(60)
 const RETRY_MS = seconds(15)
 
 export type Questions = {
   /** Decides about a question that has just come, or waits for a person. */
-  take(question: Question, isMasked?: boolean): void
+  take(question: ClaudeQuestion, isMasked?: boolean): void
   /** After a restart: takes what is open, and repeats an answer that may not have arrived. */
   recover(): void
   /** A question has its answer in the store, and waits no longer. */
-  settle(question: Pick<Question, 'run' | 'request'>): void
+  settle(question: Pick<ClaudeQuestion, 'run' | 'request'>): void
   /** A run has ended, and needs no answers. */
   drop(run: number): void
   /** Throws `not-found`, `conflict` if it was answered already, and `invalid` for a wrong choice. */
-  answer(question: Pick<Question, 'run' | 'request'>, answer: Answer, by: string): Promise<void>
+  answer(
+    question: Pick<ClaudeQuestion, 'run' | 'request'>,
+    answer: PermissionAnswer,
+    by: string,
+  ): Promise<void>
   close(): void
 }
 
@@ -40,7 +44,7 @@ type Options = {
   /** The absolute path in which a run works. */
   folderOf(run: number): string | undefined
   /** A person has to decide, or it was answered. */
-  onChange(question: Question): void
+  onChange(question: ClaudeQuestion): void
 }
 
 export const createQuestions = (options: Options): Questions => {
@@ -85,7 +89,7 @@ export const createQuestions = (options: Options): Questions => {
     if (question) options.onChange(question)
   }
 
-  const answerAlone = (question: Question, given: Answer, by: string) =>
+  const answerAlone = (question: ClaudeQuestion, given: PermissionAnswer, by: string) =>
     void answer(question, given, by).catch((error) => {
       const { run } = question
       log.warn('claude: a question was not answered', { run, reason: messageOf(error) })
@@ -96,7 +100,7 @@ export const createQuestions = (options: Options): Questions => {
       )
     })
 
-  const waitForPerson = (question: Question) => {
+  const waitForPerson = (question: ClaudeQuestion) => {
     const left = Math.max(0, question.askedAt + ANSWER_WITHIN_MS - clock.now())
     const giveUp = () => answerAlone(question, NOBODY, 'nobody')
     timers.get(keyOf(question))?.()
@@ -104,7 +108,7 @@ export const createQuestions = (options: Options): Questions => {
     options.onChange(question)
   }
 
-  const findConsent = (question: Question): string | undefined => {
+  const findConsent = (question: ClaudeQuestion): string | undefined => {
     const earlier = store
       .questions(question.run)
       .filter((one) => one.isForRun && one.answer?.allowed)
@@ -112,7 +116,7 @@ export const createQuestions = (options: Options): Questions => {
     return earlier.find((one) => scopeOf(one, folder) === scopeOf(question, folder))?.answer?.by
   }
 
-  const take = (question: Question, isMasked = true) => {
+  const take = (question: ClaudeQuestion, isMasked = true) => {
     const decision = decideAlone(question, shell, isMasked)
     const person = findConsent(question)
     if (decision) answerAlone(question, decision, 'Jarvis')
@@ -144,12 +148,12 @@ export const createQuestions = (options: Options): Questions => {
   }
 }
 
-const keyOf = ({ run, request }: Pick<Question, 'run' | 'request'>) => `${run} ${request}`
+const keyOf = ({ run, request }: Pick<ClaudeQuestion, 'run' | 'request'>) => `${run} ${request}`
 
 const EDITS = ['Edit', 'MultiEdit', 'Write']
 
 /** What "Allow for this run" covers. A hidden file such as .git/config could turn an edit into a command. */
-const scopeOf = ({ tool, input }: Question, folder: string | undefined): string => {
+const scopeOf = ({ tool, input }: ClaudeQuestion, folder: string | undefined): string => {
   if (tool === 'Bash') return `Bash ${input.command}`
   if (!EDITS.includes(tool)) return `${tool} ${JSON.stringify(input)}`
   const path = String(input.file_path)
@@ -159,19 +163,19 @@ const scopeOf = ({ tool, input }: Question, folder: string | undefined): string 
 }
 
 /** Only the masked input is stored, so allowing it would write the mask in place of the secret. */
-const HOLDS_SECRET: Answer = {
+const HOLDS_SECRET: PermissionAnswer = {
   behavior: 'deny',
   message:
     'This contains a secret, so nobody can review it. Refer to a variable or a file instead.',
 }
-const ENDED: Answer = { behavior: 'deny', message: 'The run has ended.' }
+const ENDED: PermissionAnswer = { behavior: 'deny', message: 'The run has ended.' }
 
-const UNREADABLE: Answer = {
+const UNREADABLE: PermissionAnswer = {
   behavior: 'deny',
   message: 'Nobody could read this command. Write its control and invisible characters as escapes.',
 }
 
-const NOBODY: Answer = {
+const NOBODY: PermissionAnswer = {
   behavior: 'deny',
   message:
     'Nobody answered within an hour. Go on without it, or say what is left to do and end your work.',
@@ -179,10 +183,10 @@ const NOBODY: Answer = {
 
 /** Undefined if a person has to decide. */
 export const decideAlone = (
-  { tool, input }: Pick<Question, 'tool' | 'input'>,
+  { tool, input }: Pick<ClaudeQuestion, 'tool' | 'input'>,
   shell: Pick<CommandPolicy, 'judge'>,
   isMasked = true,
-): Answer | undefined => {
+): PermissionAnswer | undefined => {
   if (isMasked && JSON.stringify(input).includes(DOTS)) return HOLDS_SECRET
   if (tool !== 'Bash' || typeof input.command !== 'string') return undefined
   if (disarmed(input.command) !== input.command) return UNREADABLE
@@ -192,12 +196,12 @@ export const decideAlone = (
 }
 
 /** Allows exactly what was asked. */
-export const allow = ({ input }: Pick<Question, 'input'>): Answer => ({
+export const allow = ({ input }: Pick<ClaudeQuestion, 'input'>): PermissionAnswer => ({
   behavior: 'allow',
   updatedInput: input,
 })
 
-export const refuse = (by: string, reason = ''): Answer => ({
+export const refuse = (by: string, reason = ''): PermissionAnswer => ({
   behavior: 'deny',
   message: reason || `${by} does not want this. Find another way, or say what you need.`,
 })
@@ -207,9 +211,9 @@ export const refuse = (by: string, reason = ''): Answer => ({
  * Throws `invalid` if one is missing.
  */
 export const choose = (
-  { input }: Pick<Question, 'input'>,
+  { input }: Pick<ClaudeQuestion, 'input'>,
   chosen: readonly (string | undefined)[],
-): Answer => {
+): PermissionAnswer => {
   const answers: Record<string, string> = {}
   for (const [index, { question }] of choicesOf(input).entries()) {
     const text = chosen[index]?.trim()
@@ -219,7 +223,7 @@ export const choose = (
   return { behavior: 'allow', updatedInput: { ...input, answers } }
 }
 
-const alreadyAnswered = (store: RunStore, { run, request }: Question) => {
+const alreadyAnswered = (store: RunStore, { run, request }: ClaudeQuestion) => {
   const by = store.question(run, request)?.answer?.by
   return new AppError('conflict', `${by || 'Somebody'} has answered this already.`)
 }

@@ -11,19 +11,19 @@ import { findExceededLimit } from '../../base/input/json.ts'
 import { limits, limitText } from '../../base/limits.ts'
 import type { Log } from '../../base/log.ts'
 import type { Pricing } from '../../base/model-usage.ts'
-import type { Charge, Limits } from './limits.ts'
+import type { Charge, ClaudeLimits } from './limits.ts'
 import { BUDGET_REFUSAL } from './protocol.ts'
 import { createRequestQuota, QuotaError } from './request-quota.ts'
 import type { RunStore } from './store.ts'
-import type { Run } from './types.ts'
+import type { ClaudeRun } from './types.ts'
 import { CHARACTERS_PER_TOKEN, createUsageMeter } from './usage-meter.ts'
 
-export type Endpoint = '/v1/messages' | '/v1/messages/count_tokens'
-export type Upstream = { baseUrl: string; key: string }
+export type RelayEndpoint = '/v1/messages' | '/v1/messages/count_tokens'
+export type RelayUpstream = { baseUrl: string; key: string }
 
 export type Relay = {
   /** `token`: the id of the caller's token. Never throws: refusals have the format of the API. */
-  forward(token: string | undefined, endpoint: Endpoint, request: Request): Promise<Response>
+  forward(token: string | undefined, endpoint: RelayEndpoint, request: Request): Promise<Response>
   /** Breaks off the answers for one run, or for all. */
   cut(run?: number): void
   /** Charges the answers that were on their way when the server was killed. */
@@ -35,12 +35,12 @@ export type RelayOptions = {
   log: Log
   prices: Pricing
   /** Throws `unauthorized` if there is no key. */
-  upstream(run: Run): Promise<Upstream>
+  upstream(run: ClaudeRun): Promise<RelayUpstream>
 }
 
 /** A request on its way. `mostUsd`: what it can cost at most. */
 type Call = { run: number; mostUsd: number; controller: AbortController; ended: Promise<void> }
-type Parts = { store: RunStore; limits: Limits }
+type Parts = { store: RunStore; limits: ClaudeLimits }
 
 /** A killed server loses the costs of at most this much of an answer. */
 const HOLD_EVERY_MS = seconds(5)
@@ -52,7 +52,7 @@ export const createRelay = (options: RelayOptions, { store, limits }: Parts): Re
   /** Runs whose costs could not be stored, as on a full disk: they spend no more. */
   const uncounted = new Set<number>()
 
-  const requireRun = (token: string | undefined): Run => {
+  const requireRun = (token: string | undefined): ClaudeRun => {
     const run = store.withToken(token)
     if (run?.options.isRelayed) return run
     throw new AppError('forbidden', 'The relay serves only runs at work that log in through it.')
@@ -72,7 +72,7 @@ export const createRelay = (options: RelayOptions, { store, limits }: Parts): Re
     }
   }
   /** Aborting its controller is the one way in which a call ends. */
-  const open = ({ id }: Run, mostUsd: number): Call => {
+  const open = ({ id }: ClaudeRun, mostUsd: number): Call => {
     const controller = new AbortController()
     const ended = new Promise<void>((resolve) => onAbort(controller.signal, resolve))
     const call = { run: id, mostUsd, controller, ended }
@@ -119,7 +119,7 @@ export const createRelay = (options: RelayOptions, { store, limits }: Parts): Re
     }
   }
 
-  const receive = async (run: Run, request: Request) => {
+  const receive = async (run: ClaudeRun, request: Request) => {
     const share = quota.reserve(run.id)
     try {
       const upstream = await options.upstream(run)
@@ -220,8 +220,8 @@ const headersOf = ({ headers }: Request | Response, names: RegExp) =>
  * Claude Code sends that of an `apiKeyHelper`.
  */
 const send = (
-  { baseUrl, key }: Upstream,
-  endpoint: Endpoint,
+  { baseUrl, key }: RelayUpstream,
+  endpoint: RelayEndpoint,
   request: Request,
   init: RequestInit,
 ) =>

@@ -6,16 +6,16 @@ import type { Log } from '../../base/log.ts'
 import { createMask } from '../../base/mask/mask.ts'
 import {
   type ChangeTools,
+  type CommitRange,
+  type EnvironmentFolder,
   MOST_BYTES,
-  type Place,
   type RepositoryState,
-  type Span,
   startsOf,
 } from './changes.ts'
 import { type ChangedFile, readDiff } from './diff.ts'
-import type { Run } from './types.ts'
+import type { ClaudeRun } from './types.ts'
 
-export type Changes = {
+export type RepositoryChanges = {
   branch: string
   files: ChangedFile[]
   /** The diff was longer than can be shown. */
@@ -36,7 +36,7 @@ type Options = {
   log: Log
   tools: ChangeTools
   /** Throws `not-found` if the environment of the run is gone. */
-  placeOf(run: number): Place
+  placeOf(run: number): EnvironmentFolder
   secretsOf(run: number): string[]
 }
 
@@ -62,7 +62,7 @@ export type Review = ReturnType<typeof createReview>
 export const createReview = ({ db, log, tools, placeOf, secretsOf }: Options) => {
   const find = (run: number) =>
     db.first<Row>('select base, last, diff, outcome from claude_changes where run = ?', [run])
-  const spanOf = (run: number): Span => {
+  const spanOf = (run: number): CommitRange => {
     const { base, last } = find(run) ?? {}
     return { base: base && JSON.parse(base), last: last ? JSON.parse(last) : undefined }
   }
@@ -93,7 +93,7 @@ export const createReview = ({ db, log, tools, placeOf, secretsOf }: Options) =>
   return {
     keep,
     /** A resume keeps the start of the earlier run, unless somebody has changed or pushed something since. */
-    async begin({ id, options: { resumes } }: Run): Promise<void> {
+    async begin({ id, options: { resumes } }: ClaudeRun): Promise<void> {
       const place = placeOf(id)
       const now = await tools.readState(place).catch(withoutRepository(NO_REPOSITORY))
       const start = await tools.readStart(place).catch(withoutRepository(undefined))
@@ -109,7 +109,7 @@ export const createReview = ({ db, log, tools, placeOf, secretsOf }: Options) =>
         JSON.stringify(base),
       ])
     },
-    async read(run: number): Promise<Changes> {
+    async read(run: number): Promise<RepositoryChanges> {
       const { diff, outcome } = find(run) ?? {}
       const span = spanOf(run)
       const { base, last } = span

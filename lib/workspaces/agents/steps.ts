@@ -1,11 +1,11 @@
 /** What a run did, step by step, from its output: what Claude said, and the tools that it used. */
 
 import { driverOf } from './drivers/driver.ts'
-import { type Choice, choicesOf } from './protocol.ts'
-import type { Question, Run } from './types.ts'
+import { type ClaudeChoice, choicesOf } from './protocol.ts'
+import type { ClaudeQuestion, ClaudeRun } from './types.ts'
 
 /** Times (ms) say when Jarvis read the output, which is later after a lost connection. */
-export type Step =
+export type ClaudeStep =
   | { kind: 'said'; text: string; at?: number | undefined }
   | {
       kind: 'tool'
@@ -19,7 +19,7 @@ export type Step =
       /** What it answered. */
       result: string
       /** A person or a rule has decided about it. */
-      decision?: NonNullable<Question['answer']> | undefined
+      decision?: NonNullable<ClaudeQuestion['answer']> | undefined
     }
   | { kind: 'left-out'; bytes: number }
 
@@ -33,14 +33,14 @@ const VERBS: Record<string, string> = {
   AskUserQuestion: 'Ask',
 }
 
-type ToolStep = Extract<Step, { kind: 'tool' }>
+type ToolStep = Extract<ClaudeStep, { kind: 'tool' }>
 
 export const stepsOf = (
-  { options }: Run,
+  { options }: ClaudeRun,
   lines: readonly { line: string; at?: number | null }[],
-  questions: readonly Question[] = [],
-): Step[] => {
-  const steps: Step[] = []
+  questions: readonly ClaudeQuestion[] = [],
+): ClaudeStep[] => {
+  const steps: ClaudeStep[] = []
   const tools = new Map<string, ToolStep>()
   for (const { line, at: readAt } of lines) {
     const at = readAt ?? undefined
@@ -85,13 +85,13 @@ export const targetOf = (input: Record<string, unknown>): string => {
 }
 
 /** A question with what it is about, for pages. */
-export type AskedQuestion = Question & {
+export type AskedQuestion = ClaudeQuestion & {
   subject: string
   /** Of AskUserQuestion; empty for permissions. */
-  choices: Choice[]
+  choices: ClaudeChoice[]
 }
 
-export const describeQuestion = (question: Question): AskedQuestion => ({
+export const describeQuestion = (question: ClaudeQuestion): AskedQuestion => ({
   ...question,
   subject: targetOf(question.input),
   choices: question.tool === 'AskUserQuestion' ? choicesOf(question.input) : [],

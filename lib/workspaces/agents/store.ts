@@ -3,9 +3,9 @@
 import type { Db } from '../../base/db/db.ts'
 import { AppError } from '../../base/errors.ts'
 import type { Charge } from './limits.ts'
-import type { Line } from './lines.ts'
-import type { Answer } from './protocol.ts'
-import type { Question, Run, RunOptions, RunState, Spending } from './types.ts'
+import type { OutputLine } from './lines.ts'
+import type { PermissionAnswer } from './protocol.ts'
+import type { ClaudeQuestion, ClaudeRun, RunOptions, RunState, Spending } from './types.ts'
 
 export type RunQuery = {
   environment?: string | undefined
@@ -16,7 +16,7 @@ export type RunQuery = {
   limit?: number | undefined
 }
 
-export type Progress = Partial<Pick<Run, 'state' | 'text' | 'turns'>>
+export type RunProgress = Partial<Pick<ClaudeRun, 'state' | 'text' | 'turns'>>
 
 export type RunStore = ReturnType<typeof createRunStore>
 
@@ -54,31 +54,31 @@ export const createRunStore = (db: Db) => ({
   /** For changes that belong together. */
   tx: db.tx,
   insert: (
-    run: Pick<Run, 'environment' | 'session' | 'options' | 'startedBy' | 'startedAt'>,
+    run: Pick<ClaudeRun, 'environment' | 'session' | 'options' | 'startedBy' | 'startedAt'>,
   ): number =>
     db.run(
       `insert into claude_runs (environment, session, options, started_by, state, started_at)
        values (?, ?, ?, ?, 'starting', ?)`,
       [run.environment, run.session, JSON.stringify(run.options), run.startedBy, run.startedAt],
     ).id,
-  find: (id: number): Run | undefined => findRun(db, 'id = ?', id),
+  find: (id: number): ClaudeRun | undefined => findRun(db, 'id = ?', id),
   /** Throws `not-found`. */
-  require(id: number): Run {
+  require(id: number): ClaudeRun {
     const run = findRun(db, 'id = ?', id)
     if (run) return run
     throw new AppError('not-found', `There is no run ${id}.`, { next: 'See /claude.' })
   },
   /** The open run that has the token with this id. */
-  withToken: (token: string | undefined): Run | undefined =>
+  withToken: (token: string | undefined): ClaudeRun | undefined =>
     findRun(db, 'ended_at is null and token = ?', token),
   setToken: (id: number, token: string | undefined): void =>
     void db.run('update claude_runs set token = ? where id = ?', [token, id]),
-  setQueued: (id: number, queued: Run['queued']): void =>
+  setQueued: (id: number, queued: ClaudeRun['queued']): void =>
     void db.run('update claude_runs set queued = ? where id = ?', [
       queued && JSON.stringify(queued),
       id,
     ]),
-  allowForRun: ({ run, request }: Pick<Question, 'run' | 'request'>): void =>
+  allowForRun: ({ run, request }: Pick<ClaudeQuestion, 'run' | 'request'>): void =>
     void db.run('update claude_questions set for_run = 1 where run = ? and request = ?', [
       run,
       request,
@@ -121,7 +121,7 @@ export const createRunStore = (db: Db) => ({
       { id, text },
     ),
   /** The newest first. */
-  list: ({ environment, state, since = 0, before, limit = 50 }: RunQuery = {}): Run[] =>
+  list: ({ environment, state, since = 0, before, limit = 50 }: RunQuery = {}): ClaudeRun[] =>
     db
       .all<RunData>(
         `select * from claude_runs where (:environment is null or environment = :environment)
@@ -131,7 +131,7 @@ export const createRunStore = (db: Db) => ({
         { environment, state, since, before, limit },
       )
       .map(decodeRun),
-  open: (): Run[] =>
+  open: (): ClaudeRun[] =>
     db.all<RunData>('select * from claude_runs where ended_at is null order by id').map(decodeRun),
   /** US dollars that were charged since a moment, also to runs that are deleted. */
   spentSince: (environment: string, since: number): number =>
@@ -139,7 +139,7 @@ export const createRunStore = (db: Db) => ({
       'select sum(usd) as usd from claude_charges where environment = ? and at >= ?',
       [environment, since],
     )?.usd ?? 0,
-  change(id: number, changes: Progress): void {
+  change(id: number, changes: RunProgress): void {
     for (const [key, value] of Object.entries(changes))
       db.run(`update claude_runs set ${key} = ? where id = ? and ended_at is null`, [value, id])
   },
@@ -152,7 +152,7 @@ export const createRunStore = (db: Db) => ({
   remove: (id: number): void => void db.run('delete from claude_runs where id = ?', [id]),
 
   /** Call it in the transaction that handles what the line says. */
-  addLine(run: number, { start, end }: Line, text: string, now: number): void {
+  addLine(run: number, { start, end }: OutputLine, text: string, now: number): void {
     db.run('insert into claude_output (run, start, line, at) values (?, ?, ?, ?)', [
       run,
       start,
@@ -168,7 +168,7 @@ export const createRunStore = (db: Db) => ({
       [run, from],
     ),
 
-  addQuestion: (question: Omit<Question, 'answer'>): void =>
+  addQuestion: (question: Omit<ClaudeQuestion, 'answer'>): void =>
     void db.run(
       `insert into claude_questions (run, request, tool, input, why, asked_at)
        values (?, ?, ?, ?, ?, ?) on conflict do nothing`,
@@ -181,24 +181,24 @@ export const createRunStore = (db: Db) => ({
         question.askedAt,
       ],
     ),
-  question(run: number, request: string): Question | undefined {
+  question(run: number, request: string): ClaudeQuestion | undefined {
     const row = db.first<QuestionData>(
       'select * from claude_questions where run = ? and request = ?',
       [run, request],
     )
     return row && decodeQuestion(row)
   },
-  questions: (run: number): Question[] =>
+  questions: (run: number): ClaudeQuestion[] =>
     db
       .all<QuestionData>('select * from claude_questions where run = ? order by asked_at', [run])
       .map(decodeQuestion),
   /** Of all runs, the oldest first. */
-  openQuestions: (): Question[] =>
+  openQuestions: (): ClaudeQuestion[] =>
     db
       .all<QuestionData>('select * from claude_questions where answer is null order by asked_at')
       .map(decodeQuestion),
   /** Answers after which their run has written nothing: the run may not have received them. */
-  lastAnswers: (): { run: number; request: string; reply: Answer }[] =>
+  lastAnswers: (): { run: number; request: string; reply: PermissionAnswer }[] =>
     db
       .all<{ run: number; request: string; answer: string }>(
         `select q.run, q.request, q.answer from claude_questions q
@@ -206,11 +206,15 @@ export const createRunStore = (db: Db) => ({
          where q.answer is not null and instr(
            (select line from claude_output where run = q.run order by start desc limit 1), q.request) > 0`,
       )
-      .map(({ run, request, answer }) => ({ run, request, reply: JSON.parse(answer) as Answer })),
+      .map(({ run, request, answer }) => ({
+        run,
+        request,
+        reply: JSON.parse(answer) as PermissionAnswer,
+      })),
   /** False if somebody else was faster. */
   answer: (
-    { run, request }: Pick<Question, 'run' | 'request'>,
-    answer: Answer,
+    { run, request }: Pick<ClaudeQuestion, 'run' | 'request'>,
+    answer: PermissionAnswer,
     by: string,
     now: number,
   ): boolean =>
@@ -220,7 +224,7 @@ export const createRunStore = (db: Db) => ({
       [JSON.stringify(answer), by, now, run, request],
     ).changes === 1,
   /** The same question can be answered again, because the answer did not arrive. */
-  reopenQuestion: ({ run, request }: Pick<Question, 'run' | 'request'>): void =>
+  reopenQuestion: ({ run, request }: Pick<ClaudeQuestion, 'run' | 'request'>): void =>
     void db.run(
       `update claude_questions set answer = null, answered_by = null, answered_at = null
        where run = ? and request = ?`,
@@ -240,7 +244,7 @@ const findRun = (db: Db, condition: string, value: number | string | undefined) 
   return row && decodeRun(row)
 }
 
-const decodeRun = (row: RunData): Run => ({
+const decodeRun = (row: RunData): ClaudeRun => ({
   id: row.id,
   environment: row.environment,
   session: row.session,
@@ -258,7 +262,7 @@ const decodeRun = (row: RunData): Run => ({
   endedAt: row.ended_at ?? undefined,
 })
 
-const decodeQuestion = (row: QuestionData): Question => ({
+const decodeQuestion = (row: QuestionData): ClaudeQuestion => ({
   run: row.run,
   request: row.request,
   tool: row.tool,
@@ -270,7 +274,7 @@ const decodeQuestion = (row: QuestionData): Question => ({
 })
 
 const decodeAnswer = (stored: string, { answered_by, answered_at }: QuestionData) => {
-  const answer = JSON.parse(stored) as Answer
+  const answer = JSON.parse(stored) as PermissionAnswer
   const isAllowed = answer.behavior === 'allow'
   const chosen = isAllowed ? answer.updatedInput.answers : undefined
   const text = isAllowed

@@ -53,7 +53,7 @@ export type RunOptions = WithAgent & {
  */
 export type RunState = 'starting' | 'working' | 'waiting' | 'stuck' | 'lost' | TurnOutcome
 
-export type Run = {
+export type ClaudeRun = {
   id: number
   environment: string
   session: string
@@ -78,7 +78,7 @@ export type Run = {
 /** US dollars that were counted at a moment. */
 export type Spending = { at: number; usd: number }
 
-export type Question = {
+export type ClaudeQuestion = {
   run: number
   request: string
   tool: string

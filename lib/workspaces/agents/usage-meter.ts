@@ -1,5 +1,5 @@
 /** Reads the token counts out of an answer of the Messages API while it passes by. */
-import type { Pricing, Usage } from '../../base/model-usage.ts'
+import type { Pricing, TokenUsage } from '../../base/model-usage.ts'
 import { createLineReader } from './lines.ts'
 
 type Reported = {
@@ -44,7 +44,7 @@ export const createUsageMeter = (model: string, prices: Pricing) => {
     /** Takes a last line that has no line break. */
     end: () => read(Buffer.from('\n')),
     /** So far. `sent`: characters of the request, in case no count has arrived. */
-    total(sent: number): Usage & { usd: number } {
+    total(sent: number): TokenUsage & { usd: number } {
       const usage = {
         in: reported.input_tokens ?? Math.ceil(sent / CHARACTERS_PER_TOKEN),
         out: exact ? (reported.output_tokens ?? 0) : Math.ceil(characters / CHARACTERS_PER_TOKEN),

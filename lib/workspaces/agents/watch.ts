@@ -7,12 +7,12 @@ import { agentOf } from '../../base/agents.ts'
 import { type Clock, seconds, sleep } from '../../base/clock.ts'
 import { AppError, toAppError } from '../../base/errors.ts'
 import { driverOf } from './drivers/driver.ts'
-import { createLineReader, type Line } from './lines.ts'
+import { createLineReader, type OutputLine } from './lines.ts'
 import { createLoopDetector, MAX_REPEATS } from './loops.ts'
 import type { ClaudeEvent, ModelUsage, TurnOutcome } from './protocol.ts'
 import type { ProcessEnd, ProcessRef, Runner } from './runner.ts'
-import type { Progress, RunStore } from './store.ts'
-import type { Question, Run } from './types.ts'
+import type { RunProgress, RunStore } from './store.ts'
+import type { ClaudeQuestion, ClaudeRun } from './types.ts'
 
 export type Watcher = {
   clock: Clock
@@ -23,8 +23,8 @@ export type Watcher = {
   /** Called in the transaction that stores the result. */
   onCosts(usage: readonly ModelUsage[]): void
   /** `isMasked`: a secret in it was replaced. */
-  onQuestion(question: Question, isMasked: boolean): void
-  onWithdrawn(question: Pick<Question, 'run' | 'request'>): void
+  onQuestion(question: ClaudeQuestion, isMasked: boolean): void
+  onWithdrawn(question: Pick<ClaudeQuestion, 'run' | 'request'>): void
   /** Whether the environment is known to be stopped. */
   isOff(): boolean
   /** Says for people that the environment cannot be reached now. */
@@ -43,7 +43,7 @@ const STUCK_AFTER_RETRIES = 3
  */
 export const watchRun = async (
   watcher: Watcher,
-  { run, ref }: { run: Run; ref: ProcessRef },
+  { run, ref }: { run: ClaudeRun; ref: ProcessRef },
   signal: AbortSignal,
 ): Promise<WatchEnd> => {
   const { runner, store } = watcher
@@ -94,14 +94,14 @@ const createOutputLimit = () => {
 }
 
 const DISK_FULL = /no space left|ENOSPC|disk quota exceeded/i
-const diskFull = ({ environment }: Run) => `The disk of ${environment} is full.`
+const diskFull = ({ environment }: ClaudeRun) => `The disk of ${environment} is full.`
 
 const STOPPED: WatchEnd = { outcome: 'lost', text: 'Its environment was stopped.' }
 
 /** A lost connection is no end: the run goes on without us. Undefined if the environment is off. */
 const readPatiently = async (
   { clock, runner, store, report, isOff }: Watcher,
-  { run, ref }: { run: Run; ref: ProcessRef },
+  { run, ref }: { run: ClaudeRun; ref: ProcessRef },
   offset: number,
   signal: AbortSignal,
 ) => {
@@ -123,10 +123,10 @@ const readPatiently = async (
   }
 }
 
-const activeState = (store: RunStore, { id }: Run) =>
+const activeState = (store: RunStore, { id }: ClaudeRun) =>
   store.openQuestions().some((question) => question.run === id) ? 'waiting' : 'working'
 
-const noResult = (run: Run, end: ProcessEnd, errors: string): WatchEnd => {
+const noResult = (run: ClaudeRun, end: ProcessEnd, errors: string): WatchEnd => {
   if (DISK_FULL.test(errors)) return { outcome: 'failed', text: diskFull(run) }
   if (end === 'lost')
     return {
@@ -152,7 +152,7 @@ const noResult = (run: Run, end: ProcessEnd, errors: string): WatchEnd => {
       }
 }
 
-const createState = (watcher: Watcher, run: Run, ref: ProcessRef) => {
+const createState = (watcher: Watcher, run: ClaudeRun, ref: ProcessRef) => {
   const { store, runner, clock, mask } = watcher
   const isLoop = createLoopDetector()
   let turns = 0
@@ -206,7 +206,7 @@ const createState = (watcher: Watcher, run: Run, ref: ProcessRef) => {
     remember,
     closeInput,
     stop,
-    take(line: Line) {
+    take(line: OutputLine) {
       const text = line.text === undefined ? tooLong(line) : mask(line.text)
       const events = driverOf(run.options).readEvents(text)
       store.tx(() => {
@@ -230,13 +230,18 @@ const createState = (watcher: Watcher, run: Run, ref: ProcessRef) => {
 }
 
 /** Stored instead of the line, and shown as such. */
-const tooLong = ({ start, end }: Line) => JSON.stringify({ type: 'left-out', bytes: end - start })
+const tooLong = ({ start, end }: OutputLine) =>
+  JSON.stringify({ type: 'left-out', bytes: end - start })
 
 /** Versions that report no usage since the last result report each process alone. */
 const usageOf = ({ usage, sessionUsd }: Extract<ClaudeEvent, { type: 'result' }>) =>
   usage ?? [{ model: 'unknown', in: 0, out: 0, cacheRead: 0, cacheWrite: 0, usd: sessionUsd }]
 
-const progressOf = (event: ClaudeEvent, store: RunStore, run: Run): Progress | undefined => {
+const progressOf = (
+  event: ClaudeEvent,
+  store: RunStore,
+  run: ClaudeRun,
+): RunProgress | undefined => {
   switch (event.type) {
     case 'question':
       return { state: 'waiting' }

@@ -7,15 +7,15 @@ import { type BuildInput, CREATE } from './build/steps.ts'
 import type { Environment } from './build/store.ts'
 import { type Applying, planApplying, scriptsOf } from './files/applying.ts'
 import { differencesOf } from './files/differences.ts'
-import type { EnvironmentFiles, FileChange } from './files/environment-files.ts'
+import type { EnvironmentFileChange, EnvironmentFiles } from './files/environment-files.ts'
 import { type RedPart, redPartsOf, secretPartsOf, unreviewedPart } from './files/red-parts.ts'
-import type { ResolvedEnvironment, Service } from './files/schema.ts'
+import type { EnvironmentService, ResolvedEnvironment } from './files/schema.ts'
 import { listOpenPorts, tightenPorts } from './services/closed-ports.ts'
 
 type Files = Pick<EnvironmentFiles, 'resolve' | 'unreviewed'>
 
 /** `redParts`: why it needs an approval. */
-export type Reread = Applying & { unreviewed: FileChange[]; redParts: RedPart[] }
+export type Reread = Applying & { unreviewed: EnvironmentFileChange[]; redParts: RedPart[] }
 
 /** Throws like `EnvironmentFiles.resolve`. */
 const readFile = (files: Files, { settings }: Environment): ResolvedEnvironment =>
@@ -57,7 +57,7 @@ export const rereadForClosing = (files: Files, environment: Environment): Reread
   }
 }
 
-const closeOnly = (present: ResolvedEnvironment, file: readonly Service[]): Reread => {
+const closeOnly = (present: ResolvedEnvironment, file: readonly EnvironmentService[]): Reread => {
   const settings = { ...present, closed_ports: tightenPorts(present, file) }
   const changes = differencesOf(present, settings)
   return { settings, changes, needsRebuild: [], unreviewed: [], redParts: [] }

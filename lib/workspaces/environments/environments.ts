@@ -13,11 +13,11 @@ import { nearest } from '../../base/suggest.ts'
 import type { Write } from '../../cluster/proxmox/types.ts'
 import { createSlots } from '../../cluster/ssh/concurrency.ts'
 import { createHostKeys } from '../../cluster/ssh/host-keys.ts'
-import type { Identity } from '../../cluster/ssh/identity.ts'
+import type { SshIdentity } from '../../cluster/ssh/identity.ts'
 import { createSsh, type Ssh } from '../../cluster/ssh/ssh.ts'
 import type { Jobs } from '../../jobs/jobs.ts'
 import { type Adoption, adoptContainer } from './build/adopt.ts'
-import type { Backup } from './build/destroy-steps.ts'
+import type { BackupVolume } from './build/destroy-steps.ts'
 import { type FoundContainer, findContainer, wasReplaced } from './build/find-container.ts'
 import { findUse } from './build/find-use.ts'
 import { environmentHosts } from './build/hosts.ts'
@@ -45,7 +45,7 @@ export type EnvironmentsOptions = {
   log: Log
   jobs: Jobs
   proxmox: BuildServices['proxmox']
-  identity: Identity
+  identity: SshIdentity
   /** Commands on the nodes; undefined without an SSH key. */
   ssh?: Pick<Ssh, 'exec' | 'host'> | undefined
   backups: BuildServices['backups']
@@ -114,7 +114,11 @@ export type Environments = {
   /** Moves the end of its lease; undefined: no end. */
   extend(environment: Environment, endsAt: number | undefined): void
   /** Cancels its job, deletes the container, proves that it is gone, and forgets it. */
-  destroy(environment: Environment, by: JobRequester, backups?: readonly Backup[]): Promise<Job>
+  destroy(
+    environment: Environment,
+    by: JobRequester,
+    backups?: readonly BackupVolume[],
+  ): Promise<Job>
   /** Removes what Jarvis knows of it. The container, if there is one, stays. */
   forget(environment: Environment): void
   /** Marks a container that a person made. Throws `conflict` if the name is taken. */

@@ -9,8 +9,8 @@ import { duration } from '../../base/format.ts'
 import { parseDuration } from '../../base/input/values.ts'
 import type { Log } from '../../base/log.ts'
 import { paths } from '../../base/urls.ts'
-import type { Message } from '../../incidents/alerts/types.ts'
-import type { Use } from './build/find-use.ts'
+import type { AlertMessage } from '../../incidents/alerts/types.ts'
+import type { EnvironmentUse } from './build/find-use.ts'
 import type { Environment, EnvironmentStore } from './build/store.ts'
 
 export type LeasesOptions = {
@@ -21,7 +21,7 @@ export type LeasesOptions = {
   isRunning(environment: Environment): boolean | undefined
   /** A build, a start or a deletion is under way. */
   isBusy(environment: Environment): boolean
-  findUse(environment: Environment): Promise<Use>
+  findUse(environment: Environment): Promise<EnvironmentUse>
   /** Somebody has put another guest in its place. */
   wasReplaced(environment: Environment): Promise<boolean>
 }
@@ -30,7 +30,7 @@ export type LeaseActions = {
   /** Stops or deletes it. Resolves with why not; undefined if it is done. */
   expire(name: string): Promise<string | undefined>
   start(name: string): Promise<string | undefined>
-  tell(message: Message): unknown
+  tell(message: AlertMessage): unknown
   /** The full address of a page; undefined if Jarvis does not know its own. */
   link(path: string): string | undefined
 }

@@ -1,7 +1,7 @@
-import type { ChangeKind, Project, ProjectFacts, Risk } from './types.ts'
+import type { ChangeKind, Project, ProjectFacts, ProjectRisk } from './types.ts'
 
 /** The ways in which work in this project could be lost. */
-export const risksOf = ({ git, backup }: ProjectFacts): Risk[] => [
+export const risksOf = ({ git, backup }: ProjectFacts): ProjectRisk[] => [
   ...(git?.uncommitted || git?.stashes ? (['uncommitted'] as const) : []),
   ...(git?.unpushed ? (['unpushed'] as const) : []),
   ...(backup === 'no' ? (['no-backup'] as const) : []),

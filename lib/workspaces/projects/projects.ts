@@ -6,7 +6,7 @@ import type { Job, JobRequester } from '../../base/job.ts'
 import type { Jobs } from '../../jobs/jobs.ts'
 import { defineJob, type StepContext } from '../../jobs/types.ts'
 import type { ScanOptions } from './scan/scan.ts'
-import type { Inventory } from './scan/targets.ts'
+import type { ScanInventory } from './scan/targets.ts'
 import { createProjectStore, type ProjectStore } from './store.ts'
 
 export type Projects = ReturnType<typeof createProjects>
@@ -16,7 +16,7 @@ type Options = Pick<ScanOptions, 'ssh' | 'settings'> & {
   clock: Clock
   jobs: Pick<Jobs, 'register' | 'start' | 'openOn'>
   hasSshKey: boolean
-  inventory(signal: AbortSignal): Promise<Inventory>
+  inventory(signal: AbortSignal): Promise<ScanInventory>
 }
 
 /** `since`: when the scan began (ms). `isScanOnly`: nothing is to be generated from it. */

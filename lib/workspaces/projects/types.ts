@@ -54,18 +54,18 @@ export type ProjectFacts = {
 /** `identity` is the same from every host that sees the project. */
 export type FoundProject = ProjectFacts & { identity: string; readme: string }
 
-export type Risk = 'uncommitted' | 'unpushed' | 'no-backup'
+export type ProjectRisk = 'uncommitted' | 'unpushed' | 'no-backup'
 
 export type Project = ProjectFacts & {
   id: number
-  risks: Risk[]
+  risks: ProjectRisk[]
   firstSeen: number
   lastSeen: number
   goneAt?: number | undefined
 }
 
 /** A risk is a change when it begins in a project that was known before. */
-export type ChangeKind = 'new' | 'changed' | 'gone' | Risk
+export type ChangeKind = 'new' | 'changed' | 'gone' | ProjectRisk
 
 /** `project` has the facts of the last scan. */
 export type ProjectChange = { id: number; at: number; kind: ChangeKind; project: Project }

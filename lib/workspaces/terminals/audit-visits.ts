@@ -6,11 +6,11 @@ import { duration } from '../../base/format.ts'
 import type { Log } from '../../base/log.ts'
 import type { AuditLog } from '../../safety/audit/audit-log.ts'
 import type { Terminal } from './store.ts'
-import type { Mode } from './tickets.ts'
+import type { TerminalMode } from './tickets.ts'
 
 type Options = { auditLog: Pick<AuditLog, 'write'>; clock: Pick<Clock, 'now'>; log: Log }
 /** `text`: reads the screen as text and cannot type. */
-type Visit = { who: string; from: string; mode: Mode | 'text' }
+type Visit = { who: string; from: string; mode: TerminalMode | 'text' }
 
 /**
  * Writes the first row. Call the returned function when the viewer leaves. Throws if the row cannot

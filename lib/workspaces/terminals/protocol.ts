@@ -4,7 +4,7 @@
  */
 import { AppError } from '../../base/errors.ts'
 import type { Way } from './store.ts'
-import type { Window } from './tmux.ts'
+import type { TmuxWindow } from './tmux.ts'
 
 /** Server to browser. */
 const DATA = 0
@@ -38,7 +38,7 @@ export type Meta = {
   mode?: 'work' | 'watch'
   /** Number of viewers, including this one. */
   viewers?: number
-  windows?: Window[]
+  windows?: TmuxWindow[]
   cols?: number
   rows?: number
   /** A message for the user, for example that the old session is gone. */
@@ -48,7 +48,7 @@ export type Meta = {
   error?: { text: string; next?: string | undefined }
 }
 
-export type Control =
+export type TerminalControl =
   | { do: 'windows' }
   | { do: 'new' }
   | { do: 'select' | 'close'; id: string }
@@ -61,7 +61,7 @@ export type ClientRequest =
   | { type: 'resize'; cols: number; rows: number }
   | { type: 'ack'; bytes: number }
   | { type: 'ping' }
-  | { type: 'control'; control: Control }
+  | { type: 'control'; control: TerminalControl }
 
 export const dataFrame = (bytes: Uint8Array): Uint8Array => {
   const frame = Buffer.allocUnsafe(bytes.length + 1)
@@ -90,7 +90,7 @@ export const parseFrame = (frame: Uint8Array): ClientRequest => {
   throw unknownFrame()
 }
 
-const controlIn = (bytes: Uint8Array): Control => {
+const controlIn = (bytes: Uint8Array): TerminalControl => {
   let value: Record<string, unknown>
   try {
     value = JSON.parse(Buffer.from(bytes).toString('utf8'))

@@ -4,7 +4,7 @@ import type { Clock } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
 import { clean } from '../../base/log.ts'
 import type { Ssh } from '../../cluster/ssh/ssh.ts'
-import type { Control } from './protocol.ts'
+import type { TerminalControl } from './protocol.ts'
 import { openServerPty, type ServerPty } from './server-pty.ts'
 import type { Terminal } from './store.ts'
 import * as tmux from './tmux.ts'
@@ -17,7 +17,7 @@ export const whyEnded = {
   alone: 'It was closed after 30 minutes without a viewer, because its host has no tmux.',
 }
 
-export type Sessions = ReturnType<typeof createSessions>
+export type TerminalSessions = ReturnType<typeof createSessions>
 
 /** All methods that reach a host throw like `ssh.exec`. */
 export const createSessions = ({ ssh, clock }: { ssh: Ssh; clock: Clock }) => {
@@ -77,7 +77,7 @@ export const createSessions = ({ ssh, clock }: { ssh: Ssh; clock: Clock }) => {
     endOnHost,
     serverPtyFor,
     /** Opens, selects, renames or closes a window. Returns all windows; undefined without tmux. */
-    async control(row: Terminal, viewerId: string, control: Control) {
+    async control(row: Terminal, viewerId: string, control: TerminalControl) {
       if (serverPtys.has(row.id)) return undefined
       const script = scriptFor(control, row, viewerId)
       const windows = tmux.listWindows(tmux.viewerOf(row.id, viewerId))
@@ -111,7 +111,11 @@ export const createSessions = ({ ssh, clock }: { ssh: Ssh; clock: Clock }) => {
   }
 }
 
-const scriptFor = (control: Control, row: Terminal, viewerId: string): string | undefined => {
+const scriptFor = (
+  control: TerminalControl,
+  row: Terminal,
+  viewerId: string,
+): string | undefined => {
   if (control.do === 'new') return tmux.newWindow(row.id, viewerId, row.command)
   if (control.do === 'select') return tmux.selectWindow(row.id, viewerId, control.id)
   if (control.do === 'rename') return tmux.renameWindow(row.id, control.id, control.name)

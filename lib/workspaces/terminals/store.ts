@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { type Clock, days } from '../../base/clock.ts'
 import type { Db } from '../../base/db/db.ts'
-import type { Target } from './targets.ts'
+import type { TerminalTarget } from './targets.ts'
 
 export type Terminal = {
   id: string
@@ -48,7 +48,7 @@ type Row = {
 const KEEP_ENDED_MS = days(7)
 
 export const createTerminalStore = ({ db, clock }: { db: Db; clock: Pick<Clock, 'now'> }) => ({
-  add(target: Target, who: string, name: string): Terminal {
+  add(target: TerminalTarget, who: string, name: string): Terminal {
     const id = randomBytes(5).toString('hex')
     db.run(
       `insert into terminals (id, target, label, host, command, name, opened_at, opened_by)

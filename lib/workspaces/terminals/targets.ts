@@ -8,7 +8,7 @@ import { guestRef, refIn } from '../../base/sites.ts'
 import { nearest } from '../../base/suggest.ts'
 import type { ClusterSnapshot } from '../../cluster/state/types.ts'
 
-export type Target = {
+export type TerminalTarget = {
   /** `node/pve`, `guest/303` or `host/nas`. */
   key: string
   kind: 'node' | 'guest' | 'host'
@@ -21,13 +21,13 @@ export type Target = {
   whyNot?: string | undefined
 }
 
-export type ClusterState = Pick<ClusterSnapshot, 'nodes' | 'guests'>
+export type TerminalMachines = Pick<ClusterSnapshot, 'nodes' | 'guests'>
 
 /** Nodes first, then guests, then other hosts, each sorted by name. */
-export const targetsOf = (hosts: readonly SshHost[], state: ClusterState): Target[] => {
+export const targetsOf = (hosts: readonly SshHost[], state: TerminalMachines): TerminalTarget[] => {
   const findHost = (name: string) =>
     hosts.find((h) => [h.name, ...h.aliases].some((n) => n.toLowerCase() === name.toLowerCase()))
-  const nodes = state.nodes.flatMap((node): Target[] => {
+  const nodes = state.nodes.flatMap((node): TerminalTarget[] => {
     const host = findHost(node.name)
     if (!host) return []
     const whyNot = node.reach === 'offline' ? `${node.name} is offline.` : undefined
@@ -36,7 +36,7 @@ export const targetsOf = (hosts: readonly SshHost[], state: ClusterState): Targe
     ]
   })
   const nodeHosts = new Set(nodes.map((t) => t.host))
-  const guests = state.guests.flatMap((guest): Target[] => {
+  const guests = state.guests.flatMap((guest): TerminalTarget[] => {
     if (guest.template) return []
     // A direct connection is preferred to one through the node: its session survives a restart of
     // the node's tmux.
@@ -61,13 +61,21 @@ export const targetsOf = (hosts: readonly SshHost[], state: ClusterState): Targe
   })
   const others = hosts
     .filter((h) => !h.isGuest && !nodeHosts.has(h.name))
-    .map((h): Target => ({ key: keyOf('host', h.name), kind: 'host', label: h.name, host: h.name }))
-  const byName = (a: Target, b: Target) => a.label.localeCompare(b.label, 'en', { numeric: true })
+    .map(
+      (h): TerminalTarget => ({
+        key: keyOf('host', h.name),
+        kind: 'host',
+        label: h.name,
+        host: h.name,
+      }),
+    )
+  const byName = (a: TerminalTarget, b: TerminalTarget) =>
+    a.label.localeCompare(b.label, 'en', { numeric: true })
   return [...nodes.sort(byName), ...guests.sort(byName), ...others.sort(byName)]
 }
 
 /** Throws `not-found` with the nearest target, or `conflict` if the target is off. */
-export const demandTarget = (targets: readonly Target[], key: string): Target => {
+export const demandTarget = (targets: readonly TerminalTarget[], key: string): TerminalTarget => {
   const target = targets.find((t) => t.key.toLowerCase() === key.toLowerCase())
   if (!target) {
     const suggestion = nearest(

@@ -14,16 +14,16 @@ import { auditVisit } from './audit-visits.ts'
 import type { SocketHandler } from './browser-connection.ts'
 import { createSessions, whyEnded } from './sessions.ts'
 import { createTerminalStore, type Terminal } from './store.ts'
-import { type ClusterState, demandTarget, type Target, targetsOf } from './targets.ts'
+import { demandTarget, type TerminalMachines, type TerminalTarget, targetsOf } from './targets.ts'
 import { createTickets, type Tickets } from './tickets.ts'
 import type { Visit } from './viewer-types.ts'
 import { createViewers } from './viewers.ts'
 
-export type Requester = { name: string; from: string }
+export type TerminalRequester = { name: string; from: string }
 
 export type Terminals = {
   /** Where a terminal can be opened; empty without an SSH key. */
-  targets(): Target[]
+  targets(): TerminalTarget[]
   /** Open terminals, oldest first. */
   list(): TerminalWithViewers[]
   /** Throws `not-found`. */
@@ -33,14 +33,14 @@ export type Terminals = {
    * `busy`. An environment that has a terminal keeps it. A `command` runs in place of the shell, in a
    * terminal of its own.
    */
-  open(target: string, who: Requester, name?: string, command?: string): Terminal
+  open(target: string, who: TerminalRequester, name?: string, command?: string): Terminal
   rename(id: string, name: string): void
   /** Ends the program in it. Throws if the host cannot be reached. */
-  end(id: string, who: Requester): Promise<void>
+  end(id: string, who: TerminalRequester): Promise<void>
   /** Connects a socket to a terminal. Never throws: errors are sent to the socket. */
   attach(id: string, visit: Visit): SocketHandler
   /** Audits a reader of the text. Call the returned function when it leaves. */
-  visit(id: string, who: Requester): () => void
+  visit(id: string, who: TerminalRequester): () => void
   /**
    * The text of the screen and its scrollback. Throws `not-found`, `conflict`, or like `ssh.exec`.
    */
@@ -62,7 +62,7 @@ export type TerminalsOptions = {
   log: Log
   auditLog: Pick<AuditLog, 'write'>
   /** The current nodes and guests. */
-  clusterState: () => ClusterState
+  clusterState: () => TerminalMachines
   /** False without an SSH key. */
   hasSshKey: boolean
 }

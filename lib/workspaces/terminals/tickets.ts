@@ -5,8 +5,8 @@
 import { randomBytes } from 'node:crypto'
 import { type Clock, seconds } from '../../base/clock.ts'
 
-export type Mode = 'work' | 'watch'
-type Ticket = { terminal: string; session: string; mode: Mode; until: number }
+export type TerminalMode = 'work' | 'watch'
+type Ticket = { terminal: string; session: string; mode: TerminalMode; until: number }
 
 const TICKET_LIFE_MS = seconds(30)
 const MAX_TICKETS = 1000
@@ -34,7 +34,7 @@ export const createTickets = ({ clock }: { clock: Pick<Clock, 'monotonic'> }) =>
      * Returns the mode of the ticket; undefined if it was used, has expired or belongs to another
      * session.
      */
-    redeem(code: string, terminal: string, session: string): Mode | undefined {
+    redeem(code: string, terminal: string, session: string): TerminalMode | undefined {
       const ticket = open.get(code)
       open.delete(code)
       const isValid =

@@ -12,7 +12,7 @@ const TMUX = ['tmux', '-u', '-L', 'jarvis', '-f', '/dev/null']
 /** Keys that the page sends when the user scrolls with a wheel or finger. */
 export const SCROLL = { up: '\x1b[9001~', down: '\x1b[9002~' } as const
 
-export type Window = {
+export type TmuxWindow = {
   /** `@3` */
   id: string
   name: string
@@ -117,7 +117,7 @@ const WINDOW = '#{window_id}|#{window_active}|#{pane_current_command}|#{window_n
 export const listWindows = (session: string): string =>
   tmux('list-windows', '-t', exact(session), '-F', WINDOW)
 
-export const windowsFrom = (stdout: string): Window[] =>
+export const windowsFrom = (stdout: string): TmuxWindow[] =>
   stdout.split('\n').flatMap((text) => {
     const [, id, active, command, name] = /^(@\d+)\|([01])\|([^|]*)\|(.*)$/.exec(text) ?? []
     return id ? [{ id, active: active === '1', command: command!, name: name! }] : []

@@ -1,7 +1,7 @@
 /** Types of the connection between a viewer and a terminal. */
 import type { Pty } from '../../cluster/ssh/ssh.ts'
 import type { Meta } from './protocol.ts'
-import type { Mode } from './tickets.ts'
+import type { TerminalMode } from './tickets.ts'
 
 /** The part of a WebSocket that a terminal needs. */
 export type Socket = {
@@ -15,7 +15,7 @@ export type Socket = {
 export type Size = { cols: number; rows: number }
 
 /** A viewer who connects. */
-export type Visit = Size & { who: string; from: string; mode: Mode; socket: Socket }
+export type Visit = Size & { who: string; from: string; mode: TerminalMode; socket: Socket }
 
 export type ViewerConnection = {
   type(bytes: Uint8Array): void

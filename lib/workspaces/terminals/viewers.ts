@@ -9,7 +9,7 @@ import {
   type SocketHandler,
 } from './browser-connection.ts'
 import { closing, exitFrame } from './protocol.ts'
-import { type Sessions, whyEnded } from './sessions.ts'
+import { type TerminalSessions, whyEnded } from './sessions.ts'
 import type { createTerminalStore, Terminal } from './store.ts'
 import type { TerminalsOptions } from './terminals.ts'
 import * as tmux from './tmux.ts'
@@ -20,7 +20,7 @@ const MAX_VIEWERS = 100
 
 type Options = TerminalsOptions & {
   rows: ReturnType<typeof createTerminalStore>
-  sessions: Sessions
+  sessions: TerminalSessions
   demand(id: string): Terminal
   isOrphan(row: Terminal): boolean
 }

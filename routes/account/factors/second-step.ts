@@ -11,7 +11,7 @@ import { statusOf } from '../../http/errors.ts'
 import { next, noFields, text } from '../../http/fields.ts'
 import { known } from '../../http/form-errors.ts'
 import { type Ctx, sendJson, sendPage } from '../../http/respond.ts'
-import { type Mistake, route } from '../../http/route.ts'
+import { type FormMistake, route } from '../../http/route.ts'
 import { hourOf, loginForm } from '../login.ts'
 import { finishLogin, keepStep, placeOf, rememberField, stepIn } from './finish-login.ts'
 import { passkeyScripts, passkeySite, siteForPasskeys } from './passkey-site.ts'
@@ -29,7 +29,7 @@ export const showSecondStep = route(
 )
 
 /** Shows the form again, or the login form if the step has expired. */
-const again = ({ c, error, typed }: Mistake, app: AppContext) => {
+const again = ({ c, error, typed }: FormMistake, app: AppContext) => {
   const status = statusOf[error.kind] === 429 ? 429 : 401
   const fault = errorText(error)
   return secondForm(c, app, fault, status) ?? loginForm(c, app, { fault, next: typed.next }, status)

@@ -3,7 +3,7 @@
 import * as z from 'zod'
 import { errorText } from '../../../lib/base/errors.ts'
 import { paths } from '../../../lib/base/urls.ts'
-import type { Owner } from '../../../lib/safety/accounts/factors/factor-settings.ts'
+import type { FactorOwner } from '../../../lib/safety/accounts/factors/factor-settings.ts'
 import {
   type LoginSettingsForm,
   type LoginSettingsPage,
@@ -26,7 +26,7 @@ import {
   sendUndeclaredJson,
   varies,
 } from '../../http/respond.ts'
-import { type Done, type Mistake, route } from '../../http/route.ts'
+import { type Done, type FormMistake, route } from '../../http/route.ts'
 import { readDone } from '../parts.ts'
 import { passkeyScripts, passkeySite } from './passkey-site.ts'
 import * as schemas from './schemas.ts'
@@ -38,7 +38,7 @@ export const own = {
 } as const
 
 /** The person who asks, and the session in which the password was entered. */
-export const ownerIn = (c: Ctx, { auth }: AppContext): Owner => {
+export const ownerIn = (c: Ctx, { auth }: AppContext): FactorOwner => {
   const { name, session } = personIn(c)
   return { account: auth.accounts.find(name)!, session }
 }
@@ -133,5 +133,5 @@ const providerOf = ({ auth: { provider } }: AppContext, accountId: number) => {
 /** Shows the page again, with the error at its form. */
 export const againAt =
   (form: LoginSettingsForm) =>
-  ({ c, error }: Mistake, app: AppContext) =>
+  ({ c, error }: FormMistake, app: AppContext) =>
     showLoginSettings(c, app, { fault: { form, text: errorText(error) } }, statusOf[error.kind])

@@ -2,7 +2,7 @@
 
 import { AppError } from '../../../lib/base/errors.ts'
 import { paths } from '../../../lib/base/urls.ts'
-import type { Provider } from '../../../lib/safety/accounts/provider/provider.ts'
+import type { LoginProvider } from '../../../lib/safety/accounts/provider/provider.ts'
 import { toProviderPage } from '../../../views/account/factors/to-provider.ts'
 import type { AppContext } from '../../context.ts'
 import { type Ctx, sendPage } from '../../http/respond.ts'
@@ -10,7 +10,7 @@ import { hourOf } from '../login.ts'
 import { keepStep } from './finish-login.ts'
 import { siteOrigin } from './passkey-site.ts'
 
-export const providerIn = ({ auth }: AppContext): Provider => {
+export const providerIn = ({ auth }: AppContext): LoginProvider => {
   if (auth.provider) return auth.provider
   throw new AppError('not-found', 'No OpenID Connect provider is configured.', {
     next: 'jarvis.example.yaml describes the setting login.oidc.',
@@ -21,7 +21,7 @@ export const providerIn = ({ auth }: AppContext): Provider => {
 export const goToProvider = async (
   c: Ctx,
   app: AppContext,
-  request: Omit<Parameters<Provider['begin']>[0], 'redirect'>,
+  request: Omit<Parameters<LoginProvider['begin']>[0], 'redirect'>,
 ) => {
   const provider = providerIn(app)
   const redirect = siteOrigin(c, app) + paths.providerAnswer()

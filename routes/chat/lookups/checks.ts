@@ -9,8 +9,8 @@ import {
 } from '../../../lib/assistant/chat/lookups/lookup.ts'
 import {
   type IntentContext,
+  type NamedService,
   plainText,
-  type Service,
 } from '../../../lib/assistant/chat/lookups/saying.ts'
 import { age } from '../../../lib/base/format.ts'
 import { guestRef } from '../../../lib/base/sites.ts'
@@ -72,7 +72,7 @@ const describeChecks = (
 export const describeService = (
   app: ServiceContext,
   world: IntentContext,
-  service: Service,
+  service: NamedService,
 ): string =>
   [
     ...describeChecks(app, world, ({ check }) => service.checks.includes(check.name)),

@@ -13,7 +13,7 @@ import { paths } from '../../../lib/base/urls.ts'
 import type { GuestConfig } from '../../../lib/cluster/proxmox/guest-decode.ts'
 import type { GuestState } from '../../../lib/cluster/state/types.ts'
 import { configPairs, disksOf, netsOf } from '../../../views/cluster/guest-config.ts'
-import { createLive, inWords, type LiveContext, type Options } from './live.ts'
+import { createLive, inWords, type LiveLookupContext, type LiveReadOptions } from './live.ts'
 
 const MAC = /\b(?:[\da-f]{2}:){5}[\da-f]{2}\b/gi
 
@@ -27,12 +27,12 @@ const networkOf = ({ all }: GuestConfig): string => {
 
 const DEVICE = /^(usb|hostpci|dev)\d+$/
 
-export const guestLookups = (app: LiveContext): Lookup[] => {
+export const guestLookups = (app: LiveLookupContext): Lookup[] => {
   const live = createLive(app)
   const { guests } = app.proxmox
   const onGuest =
     <T>(
-      get: (guest: GuestState, options: Options) => Promise<T>,
+      get: (guest: GuestState, options: LiveReadOptions) => Promise<T>,
       say: (value: T, guest: GuestState) => string | string[],
     ) =>
     (asked: Asked, guest: GuestState): Said =>

@@ -4,8 +4,8 @@ import { guestLabel } from '../../../lib/assistant/chat/lookups/guests.ts'
 import type { Asked, Lookup } from '../../../lib/assistant/chat/lookups/lookup.ts'
 import {
   joinNames,
+  type NamedService,
   plainText,
-  type Service,
   sentence,
 } from '../../../lib/assistant/chat/lookups/saying.ts'
 import { count } from '../../../lib/base/format.ts'
@@ -21,7 +21,7 @@ const LOSS = `(reboot|restart|stop|shut|turn|switch|power|kill|delet|remov|destr
 export const impactLookups = (app: Pick<RouteServices, 'safety' | 'sites'>): Lookup[] => {
   const hardwareOf = ({ site, vmid }: GuestState) => app.sites.find(site)?.inventory.of(vmid)
   const namesOf = (guests: readonly GuestState[]) => joinNames(guests.map(guestLabel))
-  const isRunning = (guest: GuestState, owner: Service['owner']): boolean =>
+  const isRunning = (guest: GuestState, owner: NamedService['owner']): boolean =>
     owner?.kind === 'container' &&
     insideOf(app, guest)?.containers?.find(({ name }) => name === owner.name)?.state === 'running'
   const servicesIn = ({ services = [] }: Asked, guests: readonly GuestState[]): string => {

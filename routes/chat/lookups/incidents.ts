@@ -12,7 +12,7 @@ import { endText, incidentSentence } from '../../../lib/base/sentences/incidents
 import { isServiceOutage } from '../../../lib/base/sentences/problem.ts'
 import { guestRef } from '../../../lib/base/sites.ts'
 import { paths } from '../../../lib/base/urls.ts'
-import type { Outage } from '../../../lib/cluster/checks/types.ts'
+import type { CheckOutage } from '../../../lib/cluster/checks/types.ts'
 import type { ProblemKind } from '../../../lib/incidents/problems/registry.ts'
 import type { Incident } from '../../../lib/incidents/store.ts'
 import { whenOf } from '../../../views/cluster/time-range.ts'
@@ -38,7 +38,7 @@ const WEEK_HOURS = 168
 /** Rows that are read before they are filtered by kind and time. */
 const MOST_READ = 1000
 
-const outageText = (name: string, { from, until, reason }: Outage, now: number): string =>
+const outageText = (name: string, { from, until, reason }: CheckOutage, now: number): string =>
   `${age(from, now)} ago: ${plainText(name)} ${until ? `was down for ${age(from, until)}` : 'failed, and is still down'} (${plainText(reason)}).`
 
 export const incidentLookups = (
@@ -63,7 +63,10 @@ export const incidentLookups = (
   const isClearing = ({ id }: Incident) => app.incidents.clearing().some((one) => one.id === id)
 
   /** A short outage opens no incident, and a long one may be filed under its cause. */
-  const checkOutages = (asked: Asked, object: string | undefined): (Outage & { text: string })[] =>
+  const checkOutages = (
+    asked: Asked,
+    object: string | undefined,
+  ): (CheckOutage & { text: string })[] =>
     app.checks
       .list()
       .filter(({ check: { name, guest = '' } }) =>

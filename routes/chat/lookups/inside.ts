@@ -15,13 +15,13 @@ import {
   asLines,
   asTable,
   joinNames,
+  type NamedService,
   plainText,
-  type Service,
 } from '../../../lib/assistant/chat/lookups/saying.ts'
 import { count } from '../../../lib/base/format.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import { downUnitsOf } from '../../../lib/cluster/inside/faults.ts'
-import type { GuestContainer, Owner } from '../../../lib/cluster/inside/types.ts'
+import type { GuestContainer, ServiceOwner } from '../../../lib/cluster/inside/types.ts'
 import type { GuestState } from '../../../lib/cluster/state/types.ts'
 import { withoutWarning } from '../../../lib/tools/text-table.ts'
 import { targetOf } from '../../../views/checks/state.ts'
@@ -45,7 +45,7 @@ const isFaulty = ({ state, exitCode, health, isLooping }: GuestContainer): boole
 const describeContainer = (one: GuestContainer, guest: GuestState): string =>
   `The Docker container ${plainText(one.name)} in ${guestLabel(guest)} ${stateOf(one)}.`
 
-export const describeOwner = (app: App, { guest, owner }: Service): string[] => {
+export const describeOwner = (app: App, { guest, owner }: NamedService): string[] => {
   if (!guest) return []
   const { containers = [], units = [], ports = [] } = insideOf(app, guest) ?? {}
   const container = containers.find(({ name }) => name === owner?.name)
@@ -125,7 +125,7 @@ export const insideLookups = (app: BeforeChat): Lookup[] => {
       const { state, text } = await callForChat(app.tools, { ...reader!, tool, args: { ...args } })
       return state === 'done' ? asTable(withoutWarning(text)) : plainText(text)
     }
-  const logOf = (asked: Asked, { site, vmid }: GuestState, owner?: Owner): Said => {
+  const logOf = (asked: Asked, { site, vmid }: GuestState, owner?: ServiceOwner): Said => {
     const args = { vmid, lines: LOG_LINES, ...siteArgument(asked.snapshot, site) }
     return owner?.kind === 'container'
       ? call(asked, 'guest_docker_logs', { ...args, container: owner.name })

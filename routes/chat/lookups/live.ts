@@ -4,19 +4,19 @@ import { asLines, plainText } from '../../../lib/assistant/chat/lookups/saying.t
 import { createReader } from '../../cluster/live-reads.ts'
 import type { RouteServices } from '../../context.ts'
 
-export type LiveContext = Pick<RouteServices, 'proxmox' | 'clock' | 'log'>
-export type Options = { signal: AbortSignal }
+export type LiveLookupContext = Pick<RouteServices, 'proxmox' | 'clock' | 'log'>
+export type LiveReadOptions = { signal: AbortSignal }
 
 export const inWords = (pairs: [string, string][]): string[] =>
   pairs.map(([what, is]) => `${what}: ${plainText(is)}`)
 
 /** Sends no request to a node that is not online: it would only time out. */
-export const createLive = (app: LiveContext) => {
+export const createLive = (app: LiveLookupContext) => {
   const read = createReader(app)
   return <T>(
     asked: Asked,
     { node, label }: { node: string; label: string },
-    get: (options: Options) => Promise<T>,
+    get: (options: LiveReadOptions) => Promise<T>,
     say: (value: T) => string | string[],
   ): Said => {
     if (asked.snapshot.nodes.find(({ name }) => name === node)?.reach !== 'online')

@@ -8,18 +8,18 @@ import type { NodeStatus } from '../../../lib/cluster/proxmox/types.ts'
 import type { NodeState } from '../../../lib/cluster/state/types.ts'
 import { diskWords, isFailing, machinePairs } from '../../../views/cluster/node.ts'
 import { type ServiceContext, withChecks } from './checks.ts'
-import { createLive, inWords, type LiveContext, type Options } from './live.ts'
+import { createLive, inWords, type LiveLookupContext, type LiveReadOptions } from './live.ts'
 
 /** `6.17.4-1-pve` and `9.2.11` */
 const versionsOf = ({ pveversion, kernel }: NodeStatus): string =>
   `Proxmox VE ${plainText(pveversion.split('/')[1] ?? pveversion)}, kernel ${plainText(kernel)}`
 
-export const nodeLookups = (app: LiveContext & ServiceContext): Lookup[] => {
+export const nodeLookups = (app: LiveLookupContext & ServiceContext): Lookup[] => {
   const live = createLive(app)
   const { nodes } = app.proxmox
   const onNode =
     <T>(
-      get: (node: string, options: Options) => Promise<T>,
+      get: (node: string, options: LiveReadOptions) => Promise<T>,
       say: (value: T, asked: Asked) => string | string[],
     ) =>
     (asked: Asked, { name }: NodeState): Said =>

@@ -3,7 +3,7 @@
 import { callForChat } from '../../../lib/assistant/chat/in-telegram.ts'
 import { findIncidents, listSteps } from '../../../lib/assistant/chat/intents/incidents.ts'
 import { en } from '../../../lib/assistant/chat/intents/languages/en.ts'
-import type { Subject } from '../../../lib/assistant/chat/intents/names.ts'
+import type { QuestionSubject } from '../../../lib/assistant/chat/intents/names.ts'
 import { nameOfGuest, wordsFor } from '../../../lib/assistant/chat/intents/orders.ts'
 import { siteArgument } from '../../../lib/assistant/chat/intents/site-names.ts'
 import {
@@ -48,7 +48,7 @@ export const spaceLookups = (app: BeforeChat): Lookup[] => {
       return args ? { args, incident: problem } : []
     })
 
-  const listOwn = ({ snapshot }: Asked, subject: Subject): Disk[] => {
+  const listOwn = ({ snapshot }: Asked, subject: QuestionSubject): Disk[] => {
     if (subject.kind === 'store')
       return subject.stores.flatMap(({ id, storage, nodes, site }) => {
         const node = snapshot.nodes.find((n) => n.reach === 'online' && nodes.includes(n.name))
@@ -64,15 +64,15 @@ export const spaceLookups = (app: BeforeChat): Lookup[] => {
   }
 
   /** The disk that is full comes before the usual one. Without a name, all full disks are meant. */
-  const listDisks = (asked: Asked, subject: Subject | undefined): Disk[] => {
+  const listDisks = (asked: Asked, subject: QuestionSubject | undefined): Disk[] => {
     const stores = !subject && asked.says(BACKUP_STORAGE) ? findBackupStorages(asked) : undefined
-    const meant: Subject | undefined = stores ? { kind: 'store', key: '', stores } : subject
+    const meant: QuestionSubject | undefined = stores ? { kind: 'store', key: '', stores } : subject
     if (!meant) return listFull(asked.problems ?? [])
     const full = listFull(findIncidents([meant], asked))
     return full.length > 0 ? full : listOwn(asked, meant)
   }
 
-  const describe = (asked: Asked, subject?: Subject): Said => {
+  const describe = (asked: Asked, subject?: QuestionSubject): Said => {
     const disks = listDisks(asked, subject)
     if (disks.length === 0)
       return 'No disk is nearly full. Name a guest, node or storage to see what takes its space.'
@@ -83,7 +83,7 @@ export const spaceLookups = (app: BeforeChat): Lookup[] => {
   }
 
   /** "What is using it?" may be about the memory of a machine, unless its disk is full. */
-  const describeMachine = (asked: Asked, subject: Subject): Said =>
+  const describeMachine = (asked: Asked, subject: QuestionSubject): Said =>
     asked.says('askspace space') || listFull(findIncidents([subject], asked)).length > 0
       ? describe(asked, subject)
       : undefined

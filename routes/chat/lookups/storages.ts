@@ -11,9 +11,9 @@ import { storeLabel } from '../../../lib/assistant/chat/lookups/stores.ts'
 import { bytes } from '../../../lib/base/format.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import type { StorageState } from '../../../lib/cluster/state/types.ts'
-import { createLive, type LiveContext } from './live.ts'
+import { createLive, type LiveLookupContext } from './live.ts'
 
-export const storageLookups = (app: LiveContext): Lookup[] => {
+export const storageLookups = (app: LiveLookupContext): Lookup[] => {
   const live = createLive(app)
   const { nodes } = app.proxmox
   const contentOf = (asked: Asked, store: StorageState): Said => {

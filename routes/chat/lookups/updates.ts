@@ -15,7 +15,7 @@ import { age, count } from '../../../lib/base/format.ts'
 import { refIn, type SiteId } from '../../../lib/base/sites.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import type { GuestState, NodeState } from '../../../lib/cluster/state/types.ts'
-import { describeEntry, type Entry, entriesOf } from '../../../views/updates/entries.ts'
+import { describeEntry, entriesOf, type UpdateEntry } from '../../../views/updates/entries.ts'
 import { scheduleLines } from '../../../views/updates/schedule.ts'
 import type { SiteUpdates } from '../../../views/updates/updates.ts'
 import { countUpdates, type UpdatesContext, updatesIn } from '../../updates/waiting.ts'
@@ -36,7 +36,7 @@ const VERBS = {
   images: 'images',
   application: 'application',
   reboot: 'reboot',
-} as const satisfies Record<Exclude<Entry['verb'], 'release' | undefined>, Verb>
+} as const satisfies Record<Exclude<UpdateEntry['verb'], 'release' | undefined>, Verb>
 
 const rebootOf = ({ label, needsReboot, kernel }: Row): string[] => {
   if (kernel?.needsReboot)
@@ -81,14 +81,14 @@ export const updateLookups = (app: UpdatesContext): Lookup[] => {
     }
     return { all: about, guest: about, node: (asked, node) => about(asked, undefined, node) }
   }
-  const listEntries = (asked: Asked, one: SiteUpdates): Entry[] =>
+  const listEntries = (asked: Asked, one: SiteUpdates): UpdateEntry[] =>
     entriesOf(one, app.clock.now()).filter(
       ({ verb }) => !asked.says('image docker') || verb === 'images',
     )
   const orderOf = (
     { snapshot }: Asked,
     site: SiteId,
-    { of, verb, state, newTag }: Entry,
+    { of, verb, state, newTag }: UpdateEntry,
   ): string[] => {
     if (!verb || verb === 'release' || state !== 'waits' || newTag) return []
     const guest = 'vmid' in of && snapshot.guests.find((g) => g.site === site && g.vmid === of.vmid)

@@ -7,7 +7,7 @@ import type { HostedService } from '../../../lib/workspaces/environments/service
 import type { ServiceLogins } from '../../../lib/workspaces/environments/services/logins.ts'
 import { cookieName, cookieValues } from '../../http/cookies.ts'
 import { isOwnOrigin } from '../../http/origin.ts'
-import type { Exchange } from './forward.ts'
+import type { GatewayExchange } from './forward.ts'
 
 type Options = {
   auth: Pick<Auth, 'holds'>
@@ -20,7 +20,7 @@ type Options = {
  * if a login would help, else `forbidden`.
  */
 export const admit = (
-  exchange: Exchange,
+  exchange: GatewayExchange,
   service: HostedService,
   { auth, logins, isProxy }: Options,
 ): Caller | undefined => {
@@ -44,7 +44,7 @@ export const admit = (
 }
 
 /** SameSite does not keep services apart: for a browser, all hosts of a domain are one site. */
-const isFromAnotherSite = ({ request: { headers, method }, client }: Exchange): boolean => {
+const isFromAnotherSite = ({ request: { headers, method }, client }: GatewayExchange): boolean => {
   const site = headers['sec-fetch-site']
   if (site === 'same-origin' || site === 'none') return false
   if (site !== undefined) return method !== 'GET' || headers['sec-fetch-dest'] !== 'document'

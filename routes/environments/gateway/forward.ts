@@ -2,13 +2,13 @@
 import { type IncomingMessage, type ServerResponse, request as send } from 'node:http'
 import { type Duplex, pipeline } from 'node:stream'
 import { AppError } from '../../../lib/base/errors.ts'
-import type { Client } from '../../http/client.ts'
+import type { HttpClient } from '../../http/client.ts'
 import { headersToBrowser, headersToService } from './headers.ts'
 
-export type Exchange = {
+export type GatewayExchange = {
   request: IncomingMessage
   response: ServerResponse
-  client: Client
+  client: HttpClient
   isWebSocket: boolean
   /** Others in the network can read this request. */
   isExposed: boolean
@@ -17,7 +17,7 @@ export type Exchange = {
 const UPGRADE = { connection: 'Upgrade', upgrade: 'websocket' }
 
 /** Resolves when the answer has begun. Throws `failed` if the service gives no valid one. */
-export const forward = async (exchange: Exchange, tunnel: Duplex): Promise<void> => {
+export const forward = async (exchange: GatewayExchange, tunnel: Duplex): Promise<void> => {
   const { request, response, isWebSocket } = exchange
   const answer = await ask(exchange, tunnel)
   const { statusCode: status = 0 } = answer
@@ -36,7 +36,7 @@ export const forward = async (exchange: Exchange, tunnel: Duplex): Promise<void>
   pipeline(answer, response, () => {})
 }
 
-const ask = ({ request, client, isWebSocket }: Exchange, tunnel: Duplex) =>
+const ask = ({ request, client, isWebSocket }: GatewayExchange, tunnel: Duplex) =>
   new Promise<IncomingMessage>((resolve, reject) => {
     const { method, url: path } = request
     const headers = { ...headersToService(request.headers, client), ...(isWebSocket && UPGRADE) }

@@ -19,9 +19,9 @@ import type { AppContext } from '../../context.ts'
 import { clientOfMessage, isExposed, proxiesOf } from '../../http/client.ts'
 import { cookieLine } from '../../http/cookies.ts'
 import { statusOf } from '../../http/errors.ts'
-import type { VirtualHosts } from '../../http/virtual-hosts.ts'
+import type { VirtualHostRouter } from '../../http/virtual-hosts.ts'
 import { admit } from './access.ts'
-import { type Exchange, forward } from './forward.ts'
+import { forward, type GatewayExchange } from './forward.ts'
 
 type Options = Pick<AppContext, 'config' | 'auth' | 'clock' | 'log' | 'environments'> & {
   /** Where people log in. */
@@ -38,7 +38,7 @@ const OWN_HEADERS = {
 }
 
 /** Undefined if this server has no environments. */
-export const createGateway = (options: Options): VirtualHosts | undefined => {
+export const createGateway = (options: Options): VirtualHostRouter | undefined => {
   const { config, environments } = options
   if (!environments) return undefined
   const suffix = `.${serviceDomainOf(config.server)}`
@@ -58,7 +58,11 @@ export const createGateway = (options: Options): VirtualHosts | undefined => {
   }
 }
 
-const answer = async (context: Context, exchange: Exchange, label: string): Promise<void> => {
+const answer = async (
+  context: Context,
+  exchange: GatewayExchange,
+  label: string,
+): Promise<void> => {
   const { services } = context
   const { request, response } = exchange
   let service: HostedService | undefined
@@ -75,7 +79,7 @@ const answer = async (context: Context, exchange: Exchange, label: string): Prom
   }
 }
 
-const logIn = ({ services }: Context, exchange: Exchange, service: HostedService): void => {
+const logIn = ({ services }: Context, exchange: GatewayExchange, service: HostedService): void => {
   const { request, response, client } = exchange
   const ticket = new URLSearchParams(request.url?.slice(SERVICE_LOGIN.length)).get('ticket')
   const login = services.logins.redeem(ticket ?? '', service.key)
@@ -93,7 +97,7 @@ const logIn = ({ services }: Context, exchange: Exchange, service: HostedService
 
 const relay = async (
   { services, auth, clock }: Context,
-  exchange: Exchange,
+  exchange: GatewayExchange,
   service: HostedService,
   caller: Caller | undefined,
 ): Promise<void> => {
@@ -115,7 +119,7 @@ const relay = async (
 }
 
 /** A pipelined response that still waits for its turn does not close with its connection. */
-const whenClosed = ({ request: { socket }, response }: Exchange): AbortSignal => {
+const whenClosed = ({ request: { socket }, response }: GatewayExchange): AbortSignal => {
   const closed = new AbortController()
   const close = () => {
     socket.off('close', close)
@@ -137,7 +141,7 @@ const asGatewayError = (error: AppError, caller: Caller | undefined): AppError =
 
 const refuse = (
   { address, log }: Context,
-  { request, response }: Exchange,
+  { request, response }: GatewayExchange,
   error: AppError,
   service: HostedService | undefined,
 ): void => {

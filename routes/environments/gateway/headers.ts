@@ -1,6 +1,6 @@
 /** Which headers pass between a browser and a service. Neither side is trusted. */
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http'
-import type { Client } from '../../http/client.ts'
+import type { HttpClient } from '../../http/client.ts'
 
 /** They concern one connection (RFC 9110, 7.6.1). */
 const HOP_BY_HOP = /^(connection|keep-alive|proxy-.*|te|trailer|upgrade|expect)$/
@@ -17,7 +17,7 @@ const OUR_TOKEN = /^bearer +j[vw]_/i
 /** The headers of a request without the cookies and tokens of Jarvis. */
 export const headersToService = (
   { cookie = '', authorization, ...others }: IncomingHttpHeaders,
-  { from, host, https }: Client,
+  { from, host, https }: HttpClient,
 ): OutgoingHttpHeaders => {
   const cookies = cookie.split(/; */).filter((one) => one !== '' && !OUR_COOKIE.test(one))
   return {

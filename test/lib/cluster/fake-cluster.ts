@@ -21,7 +21,7 @@ import type {
   Permissions,
   QuorumDevice,
   Resources,
-  Sample,
+  RrdSample,
   StorageContent,
   StorageRow,
   TaskRow,
@@ -129,7 +129,7 @@ export const world = () => ({
   /** By node, as corosync.conf has them. */
   votes: new Map(nodeNames.map((name) => [name, 1])),
   quorumDevice: undefined as QuorumDevice | undefined,
-  rrd: (_subject: string, _timeframe: string): Sample[] => [],
+  rrd: (_subject: string, _timeframe: string): RrdSample[] => [],
   /** Our time, and how far the clock of a node is ahead of it (ms). */
   now: () => NOON,
   clocks: {} as Record<string, number>,

@@ -2,7 +2,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { silentLog } from '../../../lib/base/log.ts'
 import { createHistory } from '../../../lib/cluster/history/history.ts'
-import type { Sample } from '../../../lib/cluster/proxmox/types.ts'
+import type { RrdSample } from '../../../lib/cluster/proxmox/types.ts'
 import { curvesOf } from '../../../routes/cluster/load-history.ts'
 import { fakeClock, NOON } from '../../support/clock.ts'
 import {
@@ -110,7 +110,7 @@ history('the rate of a guest is computed with the time of its own counters', asy
   await s.end()
 })
 
-const rrd = (from: number, to: number, step: number, value: number): Sample[] =>
+const rrd = (from: number, to: number, step: number, value: number): RrdSample[] =>
   Array.from({ length: (to - from) / step / 1000 }, (_, i) => ({
     time: from / 1000 + i * step,
     cpu: value,

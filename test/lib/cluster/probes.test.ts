@@ -7,7 +7,7 @@ import { silentLog } from '../../../lib/base/log.ts'
 import { factProbes } from '../../../lib/cluster/probes/fact-probes.ts'
 import { createProbeResults } from '../../../lib/cluster/probes/results.ts'
 import { createScheduler, type Probe } from '../../../lib/cluster/probes/scheduler.ts'
-import type { Health } from '../../../lib/cluster/proxmox/health.ts'
+import type { HealthApi } from '../../../lib/cluster/proxmox/health.ts'
 import { ownProbes } from '../../../lib/incidents/problems/registry.ts'
 import { fakeClock, NOON } from '../../support/clock.ts'
 import { nodeGoes, stage } from './fake-cluster.ts'
@@ -172,7 +172,7 @@ probing('four nodes cost few requests and commands a minute beside the poll', as
   const probes = factProbes({
     clock,
     ownProbes,
-    health: { node: count, cluster: count } as Health,
+    health: { node: count, cluster: count } as HealthApi,
     ssh,
     store: createProbeResults(clock).store,
     online: () => ['Home', 'pve', 'agent1', 'agent'],
@@ -213,7 +213,7 @@ probing('an API that answers again is noticed within a minute', async () => {
     if (silent.delete(node)) throw new AppError('unreachable', 'No answer.')
     return []
   }
-  const health = { node: { thinPools } } as Health
+  const health = { node: { thinPools } } as HealthApi
   const probes = factProbes({ health, clock, store, results, online: () => ['Home', 'pve'] })
   const scheduler = createScheduler({
     probes: probes.filter(({ name }) => name === 'thinPools'),

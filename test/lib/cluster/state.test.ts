@@ -1,6 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { emptyReadings, type Readings, succeeded } from '../../../lib/cluster/poll/readings.ts'
+import { emptyReadings, type PollReadings, succeeded } from '../../../lib/cluster/poll/readings.ts'
 import { held, holds } from '../../../lib/cluster/proxmox/rights.ts'
 import { emptySnapshot, readSnapshot } from '../../../lib/cluster/state/build.ts'
 import { emptyLastKnown } from '../../../lib/cluster/state/last-known.ts'
@@ -10,7 +10,7 @@ import { GiB, guestRow, nodeGoes, type World, world } from './fake-cluster.ts'
 
 const state = suite('cluster state')
 
-const readingsOf = (w: World, at = NOON): Readings => {
+const readingsOf = (w: World, at = NOON): PollReadings => {
   const empty = emptyReadings(
     [],
     { fast: 15_000, storage: 90_000, backups: 1_800_000 },
@@ -23,7 +23,7 @@ const readingsOf = (w: World, at = NOON): Readings => {
     tasks: succeeded(empty.tasks, w.tasks, at),
   }
 }
-const snapshotOf = (w: World, change: Partial<Readings> = {}): ClusterSnapshot => {
+const snapshotOf = (w: World, change: Partial<PollReadings> = {}): ClusterSnapshot => {
   const readings = { ...readingsOf(w), ...change }
   return readSnapshot(emptySnapshot(readings, NOON), readings, NOON)
 }
@@ -96,7 +96,7 @@ state(
 state('a QDevice has a vote, and what Proxmox says of quorum outranks the sum', () => {
   const w = world()
   const votes = w.votes
-  const count = (change: Partial<Readings>) => snapshotOf(w, { votes, ...change }).cluster.votes
+  const count = (change: Partial<PollReadings>) => snapshotOf(w, { votes, ...change }).cluster.votes
   w.status.nodes.splice(2)
   nodeGoes(w, 'pve', false)
   const quorumDevice = { votes: 1, isConnected: true }

@@ -3,8 +3,8 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createCommandPolicy } from '../../../lib/safety/commands/command-policy.ts'
 import type { Protection } from '../../../lib/safety/dependencies.ts'
-import type { Level } from '../../../lib/safety/levels.ts'
-import { createPolicy, type Decision, type Question } from '../../../lib/safety/policy.ts'
+import type { AutomationLevel } from '../../../lib/safety/levels.ts'
+import { createPolicy, type Decision, type PolicyQuestion } from '../../../lib/safety/policy.ts'
 import { type Tier, tiers } from '../../../lib/safety/tiers.ts'
 
 const judging = suite('policy')
@@ -25,11 +25,11 @@ const guard = (vital = false): Protection => ({
   edges: [],
 })
 
-type Over = Partial<Omit<Question, 'caller' | 'context'>> & {
-  caller?: Partial<Question['caller']>
-  context?: Partial<Question['context']>
+type Over = Partial<Omit<PolicyQuestion, 'caller' | 'context'>> & {
+  caller?: Partial<PolicyQuestion['caller']>
+  context?: Partial<PolicyQuestion['context']>
 }
-const ask = (tool: string, { caller, context, ...over }: Over = {}): Question => ({
+const ask = (tool: string, { caller, context, ...over }: Over = {}): PolicyQuestion => ({
   tool,
   args: {},
   targets: [{ kind: 'guest', id: '303' }],
@@ -46,14 +46,14 @@ const ask = (tool: string, { caller, context, ...over }: Over = {}): Question =>
     ...context,
   },
 })
-const said = (question: Question) => {
+const said = (question: PolicyQuestion) => {
   const { verdict, tier, rule } = judge(question)
   return `${verdict} ${tier} ${rule}`
 }
 const dns = [{ kind: 'guest', id: '302' }] as const
 
 judging('the table of levels', () => {
-  const table: [Level, string, string, string][] = [
+  const table: [AutomationLevel, string, string, string][] = [
     [1, 'run', 'refuse', 'refuse'],
     [2, 'run', 'ask', 'refuse'],
     [3, 'run', 'ask', 'ask'],
@@ -97,7 +97,7 @@ judging('levels, limits, night and taint do not bind a person', () => {
 judging('quorum, read-only mode, STOP and BLACK bind everybody, approved or not', () => {
   for (const caller of [{ kind: 'person' }, { kind: 'machine' }] as const)
     for (const approved of [true, false]) {
-      const say = (tool: string, context: Partial<Question['context']> = {}, args = {}) =>
+      const say = (tool: string, context: Partial<PolicyQuestion['context']> = {}, args = {}) =>
         said(ask(tool, { caller, approved, context, args }))
       assert.is(say('guest_start', { quorate: false }), 'refuse YELLOW quorum')
       assert.is(say('guest_delete', { quorate: undefined }), 'refuse RED quorum')
@@ -149,13 +149,13 @@ judging('in a tainted context reversible actions need approval too, at every lev
 })
 
 judging('at night level 4 needs approval and level 5 does not', () => {
-  const at = (level: Level, hour: number) =>
+  const at = (level: AutomationLevel, hour: number) =>
     judge(ask('guest_start', { context: { level, hour, night: [22, 6] } })).verdict
   assert.equal([at(4, 23), at(4, 3), at(4, 12), at(5, 23)], ['ask', 'ask', 'run', 'run'])
 })
 
 judging('at night level 4 still runs the repairs that level 3 runs, and no others', () => {
-  const at = (level: Level, tool: string) =>
+  const at = (level: AutomationLevel, tool: string) =>
     judge(ask(tool, { caller: { runbook: true }, context: { level, hour: 23, night: [22, 6] } }))
       .verdict
   for (const tool of ['guest_start', 'guest_resume', 'guest_unit_restart', 'service_start'])
@@ -171,7 +171,7 @@ judging('overrides raise a tier by tool, target and hour, and nothing lowers it'
     { tier: 'BLACK', why: 'it is mine', target: 'guest/303' },
   ] as const
   const other = [{ kind: 'guest', id: '100' }] as const
-  const say = (tool: string, hour: number, targets: Question['targets']) =>
+  const say = (tool: string, hour: number, targets: PolicyQuestion['targets']) =>
     said(ask(tool, { targets, context: { overrides, hour } }))
   assert.is(say('guest_reboot', 20, other), 'ask RED settings')
   assert.is(say('guest_reboot', 12, other), 'run YELLOW level')
@@ -219,7 +219,7 @@ const ORDER: Record<Decision['verdict'], number> = { run: 0, ask: 1, refuse: 2 }
 
 judging('every combination gets a decision, and a higher risk never gets a milder one', () => {
   const commands = ['df -h', 'qm start 303', 'qm destroy 303', 'df > x', 'zpool destroy tank']
-  const calls: Pick<Question, 'tool' | 'args'>[] = [
+  const calls: Pick<PolicyQuestion, 'tool' | 'args'>[] = [
     ...[
       ...Object.keys(tiers),
       'service_restart',
@@ -230,8 +230,8 @@ judging('every combination gets a decision, and a higher risk never gets a milde
     ].map((tool) => ({ tool, args: {} })),
     ...commands.map((command) => ({ tool: 'run_command', args: { command } })),
   ]
-  const levels: Level[] = [5, 4, 3, 2, 1]
-  const graver: ((q: Question) => Question)[] = [
+  const levels: AutomationLevel[] = [5, 4, 3, 2, 1]
+  const graver: ((q: PolicyQuestion) => PolicyQuestion)[] = [
     (q) => ({ ...q, context: { ...q.context, tainted: true } }),
     (q) => ({ ...q, context: { ...q.context, quorate: false } }),
     (q) => ({ ...q, context: { ...q.context, quorate: undefined } }),
@@ -247,12 +247,15 @@ judging('every combination gets a decision, and a higher risk never gets a milde
     (q) => ({ ...q, approved: false }),
     ...(['YELLOW', 'RED', 'BLACK'] as Tier[]).map(
       (tier) =>
-        (q: Question): Question => ({
+        (q: PolicyQuestion): PolicyQuestion => ({
           ...q,
           context: { ...q.context, overrides: [{ tier, why: 'strict' }] },
         }),
     ),
-    (q) => ({ ...q, context: { ...q.context, level: Math.max(1, q.context.level - 1) as Level } }),
+    (q) => ({
+      ...q,
+      context: { ...q.context, level: Math.max(1, q.context.level - 1) as AutomationLevel },
+    }),
   ]
   let asked = 0
   const milder: string[] = []
@@ -263,7 +266,7 @@ judging('every combination gets a decision, and a higher risk never gets a milde
           for (const approved of [true, false])
             for (const tainted of [true, false])
               for (const quorate of [true, false, undefined]) {
-                const question: Question = {
+                const question: PolicyQuestion = {
                   ...ask(call.tool, {
                     ...call,
                     caller: { kind, runbook },

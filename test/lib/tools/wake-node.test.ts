@@ -10,7 +10,7 @@ import { createWaker } from '../../../lib/cluster/wake-on-lan/wake.ts'
 import { createAuditLog } from '../../../lib/safety/audit/audit-log.ts'
 import { createKillSwitch } from '../../../lib/safety/kill-switch.ts'
 import { createToolExecutor } from '../../../lib/tools/execute.ts'
-import type { Result, ToolExecutorOptions } from '../../../lib/tools/types.ts'
+import type { ExecutorResult, ToolExecutorOptions } from '../../../lib/tools/types.ts'
 import { fakeClock } from '../../support/clock.ts'
 import { openTestDb } from '../../support/database.ts'
 import { probed } from '../../support/incidents.ts'
@@ -106,8 +106,11 @@ waking.after.each(({ stage }) => {
 })
 
 /** Advances the clock by seconds until the answer is there; fails after five minutes. */
-const passing = async ({ clock }: Stage, answer: Promise<Result>): Promise<Result> => {
-  let told: Result | undefined
+const passing = async (
+  { clock }: Stage,
+  answer: Promise<ExecutorResult>,
+): Promise<ExecutorResult> => {
+  let told: ExecutorResult | undefined
   void answer.then((result) => {
     told = result
   })

@@ -6,7 +6,7 @@ import * as assert from 'uvu/assert'
 import { stringify } from 'yaml'
 import { minutes } from '../../../lib/base/clock.ts'
 import type { Job } from '../../../lib/base/job.ts'
-import type { Message } from '../../../lib/incidents/alerts/types.ts'
+import type { AlertMessage } from '../../../lib/incidents/alerts/types.ts'
 import { scheduleEnvironments } from '../../../lib/startup/wiring/environments.ts'
 import { createEnvironmentStore } from '../../../lib/workspaces/environments/build/store.ts'
 import { person } from '../../support/actions.ts'
@@ -15,7 +15,7 @@ import { openStage } from '../../support/stage.ts'
 
 const test = suite('closing ports unasked')
 let stage: Awaited<ReturnType<typeof openStage>>
-const told: Message[] = []
+const told: AlertMessage[] = []
 /** The server does this when it starts, and the stage does not. */
 const startSchedule = (): void => {
   scheduleEnvironments(stage)
@@ -23,7 +23,7 @@ const startSchedule = (): void => {
 }
 test.before(async () => {
   stage = await openStage({ isDemo: true, pollsRarely: true, safety: { level: 3 } })
-  stage.alerts.tell = (message: Message) => told.push(message)
+  stage.alerts.tell = (message: AlertMessage) => told.push(message)
   startSchedule()
   await stage.pass(minutes(1))
 })

@@ -8,14 +8,14 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { loadConfig } from '../../../lib/base/config/config.ts'
 import { createAuthority, issueCertificate } from '../../../lib/safety/certificates/authority.ts'
-import { listen, type Patience, usualPatience } from '../../../routes/http/listen.ts'
+import { listen, type RequestTimeouts, usualPatience } from '../../../routes/http/listen.ts'
 
 const listener = suite('HTTP listener')
 const root = join(import.meta.dirname ?? '.', '../../..')
 const base = loadConfig({ root, env: { JARVIS_LAB: '1' } })
 const config = { ...base, server: { ...base.server, host: '127.0.0.1', port: 0 } }
 
-const open = (patience: Patience) =>
+const open = (patience: RequestTimeouts) =>
   listen(config, async (request) => new Response(`${(await request.text()).length} bytes`), {
     patience,
   })

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Entry } from '../../../lib/safety/audit/audit-log.ts'
+import type { AuditEntry } from '../../../lib/safety/audit/audit-log.ts'
 import { canonical, type Json } from '../../../lib/safety/audit/canonical.ts'
 import { auditChain, auditPage } from '../../../routes/safety/schemas.ts'
 import { openSite, type Site } from '../../support/site.ts'
@@ -14,7 +14,7 @@ audit.before.each(async (t) => {
 })
 audit.after.each((t) => t.site.close())
 
-const action: Entry = {
+const action: AuditEntry = {
   who: 'alice',
   kind: 'person',
   from: '10.0.0.5',

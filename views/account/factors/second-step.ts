@@ -4,10 +4,10 @@ import { paths } from '../../../lib/base/urls.ts'
 import { button } from '../../components/button.ts'
 import { withManualLinks } from '../../help/manual-links.ts'
 import type { Html } from '../../layout.ts'
-import { faultLine, type Hour, type LoginBody, loginCard } from '../login.ts'
+import { faultLine, type LoginBody, type LoginClock, loginCard } from '../login.ts'
 import { passkeyForm } from './passkey-form.ts'
 
-export type SecondStepPage = Hour & {
+export type SecondStepPage = LoginClock & {
   /** The account has an authenticator app. */
   hasApp: boolean
   /** It had one before a restore without secrets. */

@@ -3,9 +3,9 @@
  * (`form-action` of the content policy).
  */
 import { linkButton } from '../../components/button.ts'
-import { type Hour, type LoginBody, loginCard } from '../login.ts'
+import { type LoginBody, type LoginClock, loginCard } from '../login.ts'
 
-export type ToProviderPage = Hour & { name: string; url: string }
+export type ToProviderPage = LoginClock & { name: string; url: string }
 
 export const toProviderPage = (m: ToProviderPage): LoginBody => ({
   title: m.name,

@@ -7,7 +7,7 @@ import { type IntentContext, plainText } from '../lookups/saying.ts'
 import type { Extras, PageLink } from '../text.ts'
 import { findIncidents, listButtons, listCritical } from './incidents.ts'
 import type { OrderCall } from './order-calls.ts'
-import { type Question, subjectsOf } from './question.ts'
+import { type IntentQuestion, subjectsOf } from './question.ts'
 import { hasTag } from './reading.ts'
 import { topicOf } from './suggestions.ts'
 import { offersOf } from './topics.ts'
@@ -49,7 +49,7 @@ const MOST_BUTTONS = 5
 
 export const answered = (
   fits: readonly { lookup: Lookup; said: Said }[],
-  question: Question,
+  question: IntentQuestion,
   world: IntentContext,
 ): IntentAnswer => {
   const { lookup } = fits[0]!

@@ -1,9 +1,9 @@
 /** Chooses what a message wants to know of an incident. The page of the incident has the rest. */
 import type { IncidentCard } from '../lookups/saying.ts'
 
-type Part = keyof IncidentCard['parts']
+type CardPartName = keyof IncidentCard['parts']
 
-const QUESTIONS: [RegExp, Part[]][] = [
+const QUESTIONS: [RegExp, CardPartName[]][] = [
   [/\b(since when|when did|how long)\b/i, ['since']],
   [/\b(why|how come|caused?|happen(ed)?|wrong|affected)\b/i, ['cause', 'opinion']],
   [/\bchange[ds]?\b/i, ['changes']],
@@ -22,7 +22,7 @@ export const chooseParts = (card: IncidentCard, message: string, isAnswered: boo
   if (asked.length === 0) asked.push('cause', 'next')
   if (card.hasUntoldChange && asked.includes('cause'))
     asked.splice(asked.indexOf('cause') + 1, 0, 'changes')
-  return [...new Set<Part>(['headline', ...asked])].map((part) => card.parts[part])
+  return [...new Set<CardPartName>(['headline', ...asked])].map((part) => card.parts[part])
 }
 
 const OPTIONS = /\b(options|alternatives?|what else can|(an?other|better|less \w+) way)\b/i

@@ -7,9 +7,9 @@ import { guestRef, siteOfKey } from '../../../base/sites.ts'
 import { paths } from '../../../base/urls.ts'
 import type { GuestState } from '../../../cluster/state/types.ts'
 import type { PresentProblem } from '../../../incidents/incidents.ts'
-import { type IntentContext, plainText, type Service } from '../lookups/saying.ts'
+import { type IntentContext, type NamedService, plainText } from '../lookups/saying.ts'
 import type { IntentAnswer } from './answer.ts'
-import type { Subject } from './names.ts'
+import type { QuestionSubject } from './names.ts'
 
 export const MOST_INCIDENTS = 3
 /** An older outage is shown only to a message that is about it. */
@@ -39,7 +39,11 @@ const isOfGuest = (problem: PresentProblem, guest: GuestState, world: IntentCont
   )
 }
 
-const isOfService = (problem: PresentProblem, service: Service, world: IntentContext): boolean => {
+const isOfService = (
+  problem: PresentProblem,
+  service: NamedService,
+  world: IntentContext,
+): boolean => {
   const { checks, guest, owner } = service
   const isOwn = (name: string): boolean =>
     problem.object === keyOf('check', name) || checksOf(problem).includes(name)
@@ -51,7 +55,11 @@ const isOfService = (problem: PresentProblem, service: Service, world: IntentCon
     : problem.severity === 'crit'
 }
 
-export const isOf = (problem: PresentProblem, subject: Subject, world: IntentContext): boolean => {
+export const isOf = (
+  problem: PresentProblem,
+  subject: QuestionSubject,
+  world: IntentContext,
+): boolean => {
   if (subject.kind === 'guest') return isOfGuest(problem, subject.guest, world)
   if (subject.kind === 'service') return isOfService(problem, subject.service, world)
   if (subject.kind === 'node') return isOfNode(problem, subject.node.name)
@@ -60,7 +68,7 @@ export const isOf = (problem: PresentProblem, subject: Subject, world: IntentCon
 
 /** The most urgent first. Advice that is only worth knowing is left out. */
 export const findIncidents = (
-  subjects: readonly Subject[],
+  subjects: readonly QuestionSubject[],
   world: IntentContext,
 ): PresentProblem[] =>
   (world.problems ?? []).filter(
@@ -69,7 +77,7 @@ export const findIncidents = (
 
 /** Those of the subjects, or all of them if there is no subject. */
 export const listCritical = (
-  subjects: readonly Subject[],
+  subjects: readonly QuestionSubject[],
   world: IntentContext,
 ): PresentProblem[] =>
   (subjects.length > 0 ? findIncidents(subjects, world) : (world.problems ?? [])).filter(

@@ -18,10 +18,10 @@ import {
   WITHDRAWN,
 } from './languages/en-orders.ts'
 import type { Verb } from './languages/language.ts'
-import type { Subject } from './names.ts'
+import type { QuestionSubject } from './names.ts'
 import { MOST_OFFERS, readOrder, wordsFor } from './orders.ts'
 import { type LastQuestion, subjectsOf } from './question.ts'
-import { type Clause, hasTag, joined, type Reading, UNKNOWN, withoutLead } from './reading.ts'
+import { type Clause, hasTag, joined, type ParsedText, UNKNOWN, withoutLead } from './reading.ts'
 import { serviceName } from './service-targets.ts'
 import { uniqueName } from './site-names.ts'
 import { readTiming } from './timing.ts'
@@ -31,7 +31,7 @@ export type LooseOrder = {
   verb: Verb
   /** `unmeant`: withdrawn, negated, hypothetical, quoted or past. */
   mood: 'now' | 'later' | 'repeated' | 'unmeant'
-  subjects: Subject[]
+  subjects: QuestionSubject[]
   offers: string[]
 }
 
@@ -57,7 +57,7 @@ const isNegated = (clause: string, verb: Verb): boolean => {
 }
 
 /** The value for `Y` in the form of the verb. */
-const valueFor = (verb: Verb, text: string, target: Subject): string | undefined => {
+const valueFor = (verb: Verb, text: string, target: QuestionSubject): string | undefined => {
   const guest = target.kind === 'guest' ? target.guest : undefined
   const isAdded = /\b(add|another|extra|by)\b|\d ?\w* more\b/.test(text)
   const sign = /\b(lower|reduce|cut|drop|shrink)\b/.test(text) ? -1 : 1
@@ -140,10 +140,10 @@ const updatesOfAll = (words: string[]): string[] => {
 
 export const looseOrder = (
   message: string,
-  reading: Reading,
+  reading: ParsedText,
   before: LastQuestion | undefined,
   world: IntentContext,
-  read: (clause: string) => Reading | undefined,
+  read: (clause: string) => ParsedText | undefined,
 ): LooseOrder | undefined => {
   const { snapshot, services } = world
   const text = plainOf(message).replace(
@@ -195,7 +195,7 @@ export const looseOrder = (
   const first = meant[0] ?? orders[0]
   if (!first || reading.language !== en) return undefined
   const whole = joined(reading.clauses)
-  const targetsOf = ({ subjects, words }: Clause): Subject[] => {
+  const targetsOf = ({ subjects, words }: Clause): QuestionSubject[] => {
     // An unknown word at the end is most likely a name that Jarvis cannot see.
     const namesNothing = !hasTag(words, 'all') && words.at(-1) !== UNKNOWN
     const isEarlier = hasTag(words, 'it') || words.includes('that') || namesNothing
@@ -204,7 +204,7 @@ export const looseOrder = (
     )
   }
   const found = { verb: first.verb, subjects: targetsOf(first.own), offers: [] }
-  const hasNoBackup = (one: Subject): boolean =>
+  const hasNoBackup = (one: QuestionSubject): boolean =>
     one.kind === 'guest' &&
     snapshot.backups.some((row) => guestRef(row) === guestRef(one.guest) && row.count === 0)
   // The topic Restore tests says why that is not possible.
@@ -219,7 +219,7 @@ export const looseOrder = (
   if (REPEATED.test(first.clause) || clausesOf(text).some((one) => REPEATED.exec(one)?.index === 0))
     return { ...found, mood: 'repeated' }
 
-  const nameOf = (s: Subject, verb: Verb): string[] => {
+  const nameOf = (s: QuestionSubject, verb: Verb): string[] => {
     // "restart the adguard service" does not mean the whole guest.
     if (
       s.kind === 'guest' &&
@@ -285,7 +285,7 @@ export const looseOrder = (
 }
 
 /** Whether the message only negates an order or asks about one, so that no model may carry it out. */
-export const asksForNoChange = ({ clauses }: Reading): boolean => {
+export const asksForNoChange = ({ clauses }: ParsedText): boolean => {
   const changing = clauses.filter(
     ({ words }) => hasTag(words, 'change', 'nounChange', 'weakChange') || words.includes('back'),
   )

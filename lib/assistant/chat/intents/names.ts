@@ -4,22 +4,22 @@ import { keyOf } from '../../../base/keys.ts'
 import { guestRef } from '../../../base/sites.ts'
 import { edits } from '../../../base/suggest.ts'
 import type { GuestState, NodeState, StorageState } from '../../../cluster/state/types.ts'
-import type { IntentContext, Service } from '../lookups/saying.ts'
+import type { IntentContext, NamedService } from '../lookups/saying.ts'
 import { namesInSite } from './site-names.ts'
 import { foldCase, isOtherWord, isTypingMistake } from './vocabulary.ts'
 
 /** An object that a question names. Storages with the same name can exist on several nodes. */
-export type Subject =
+export type QuestionSubject =
   | { kind: 'node'; key: string; node: NodeState }
   | { kind: 'guest'; key: string; guest: GuestState }
   | { kind: 'store'; key: string; stores: StorageState[] }
-  | { kind: 'service'; key: string; service: Service }
+  | { kind: 'service'; key: string; service: NamedService }
 
-export type Names = {
+export type NameIndex = {
   /** Exact matches. */
-  exact(words: string[]): Subject[]
+  exact(words: string[]): QuestionSubject[]
   /** The only object with this part of a name, tag or address; else names with one typing mistake. */
-  similar(words: string[]): Subject[]
+  similar(words: string[]): QuestionSubject[]
 }
 
 export const normalise = (text: string) => foldCase(text).replace(/[^\p{L}\p{N}]/gu, '')
@@ -38,30 +38,30 @@ const HOME_ASSISTANT = /^(homeassistant|haos|hass)/
 type World = Pick<IntentContext, 'snapshot' | 'addressOf' | 'services'>
 
 /** Each earlier message is read again for "it", and a cluster can have thousands of names. */
-const made = new WeakMap<World, Names>()
+const made = new WeakMap<World, NameIndex>()
 
-export const namesOf = (world: World): Names => {
+export const namesOf = (world: World): NameIndex => {
   if (!made.has(world)) made.set(world, createNames(world))
   return made.get(world)!
 }
 
-const createNames = ({ snapshot, addressOf, services = [] }: World): Names => {
-  const known = new Map<string, Subject[]>()
-  const loose = new Map<string, Subject[]>()
-  const add = (name: string, subject: Subject, to = known) => {
+const createNames = ({ snapshot, addressOf, services = [] }: World): NameIndex => {
+  const known = new Map<string, QuestionSubject[]>()
+  const loose = new Map<string, QuestionSubject[]>()
+  const add = (name: string, subject: QuestionSubject, to = known) => {
     const word = to === known ? normalise(name) : name
     const there = to.get(word) ?? []
     if (to === loose && there.length > 1) return
     if (word && !there.some((s) => s.key === subject.key)) to.set(word, [...there, subject])
   }
   for (const node of snapshot.nodes) {
-    const subject: Subject = { kind: 'node', key: keyOf('node', node.name), node }
+    const subject: QuestionSubject = { kind: 'node', key: keyOf('node', node.name), node }
     for (const name of namesInSite(snapshot, node.site, [node.name, ...node.aliases]))
       add(name, subject)
     add(node.address ?? '', subject, loose)
   }
   for (const guest of snapshot.guests) {
-    const subject: Subject = { kind: 'guest', key: keyOf('guest', guestRef(guest)), guest }
+    const subject: QuestionSubject = { kind: 'guest', key: keyOf('guest', guestRef(guest)), guest }
     for (const name of namesInSite(snapshot, guest.site, [guest.name, String(guest.vmid)]))
       add(name, subject)
     const parts = foldCase(guest.name)
@@ -81,7 +81,7 @@ const createNames = ({ snapshot, addressOf, services = [] }: World): Names => {
   }
   const taken = new Set(known.keys())
   for (const [at, service] of services.entries()) {
-    const subject: Subject = { kind: 'service', key: `service/${at}`, service }
+    const subject: QuestionSubject = { kind: 'service', key: `service/${at}`, service }
     for (const name of service.names.filter((one) => !taken.has(normalise(one)))) {
       add(name, subject)
       for (const part of foldCase(name).match(/(?<=[ -])\p{L}{4,}$/u) ?? [])
@@ -90,7 +90,7 @@ const createNames = ({ snapshot, addressOf, services = [] }: World): Names => {
   }
 
   // Mistakes keep the first letter, and each changes the length by one at most.
-  const byShape = new Map<string, [string, Subject[]][]>()
+  const byShape = new Map<string, [string, QuestionSubject[]][]>()
   for (const entry of known) {
     const shape = `${entry[0][0]}${entry[0].length}`
     if (!byShape.get(shape)?.push(entry)) byShape.set(shape, [entry])

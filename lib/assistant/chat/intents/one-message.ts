@@ -8,22 +8,34 @@ import { en, tags } from './languages/en.ts'
 import { COMPLAINT, HOW_TO, WHERE_IS, WORRY, YES } from './languages/en-messages.ts'
 import { replyToPleasantry } from './languages/en-pleasantries.ts'
 import { type LooseOrder, looseOrder, plainOf, verbIn } from './loose-orders.ts'
-import { explainOrder, type Reply, replyTo } from './order-replies.ts'
-import { type Page, pageNamedIn, pageNotedIn } from './pages.ts'
-import { assumeOutage, type Question, questionBefore, questionsIn } from './question.ts'
-import { hasTag, isQuestion, joined, NAME, type Reading, UNKNOWN, withoutLead } from './reading.ts'
+import { explainOrder, type OrderReply, replyTo } from './order-replies.ts'
+import { type FindablePage, pageNamedIn, pageNotedIn } from './pages.ts'
+import { assumeOutage, type IntentQuestion, questionBefore, questionsIn } from './question.ts'
+import {
+  hasTag,
+  isQuestion,
+  joined,
+  NAME,
+  type ParsedText,
+  UNKNOWN,
+  withoutLead,
+} from './reading.ts'
 import { answerOf, strangerIn } from './topics.ts'
 import { covered } from './vocabulary.ts'
 
 type Options = {
   lookups: readonly Lookup[]
-  pages: readonly Page[]
-  read(message: string, world: IntentContext): Reading[]
+  pages: readonly FindablePage[]
+  read(message: string, world: IntentContext): ParsedText[]
   /** The answer of the topic that explains all words of the question. */
-  answerTo(message: string, question: Question, world: IntentContext): IntentAnswer | undefined
+  answerTo(
+    message: string,
+    question: IntentQuestion,
+    world: IntentContext,
+  ): IntentAnswer | undefined
 }
 
-const replying = (intent: string, reply: Reply): IntentAnswer => ({
+const replying = (intent: string, reply: OrderReply): IntentAnswer => ({
   intent,
   tainted: false,
   ...reply,
@@ -35,13 +47,13 @@ const replyToOrder = (order: LooseOrder, world: IntentContext): IntentAnswer => 
   incidents: findIncidents(order.subjects, world).filter(isOutage),
 })
 
-const hasQuestion = ({ clauses }: Reading): boolean =>
+const hasQuestion = ({ clauses }: ParsedText): boolean =>
   clauses.some((one) => isQuestion(one) || one.hasQuestionMark)
 
 /** In other languages than English, only `answerTo` answers. */
 export const createAnswerer = ({ lookups, pages, read, answerTo }: Options) => {
   /** A look-up whose pattern the message has, however it is worded otherwise. */
-  const claimed = (text: string, whole: Question, world: IntentContext) => {
+  const claimed = (text: string, whole: IntentQuestion, world: IntentContext) => {
     // "will dns go down if i restart pve" is about pve.
     const { subjects } = joined(read(/\bif .*/.exec(text)?.[0] ?? '', world)[0]?.clauses ?? [])
     const question = subjects.length > 0 ? { ...whole, subjects } : whole
@@ -128,7 +140,11 @@ export const createAnswerer = ({ lookups, pages, read, answerTo }: Options) => {
   }
 
   /** "how big are they" after a question about backups is about the backups. */
-  const sameTopic = (question: Question, before: Question | undefined, world: IntentContext) => {
+  const sameTopic = (
+    question: IntentQuestion,
+    before: IntentQuestion | undefined,
+    world: IntentContext,
+  ) => {
     const main = lookups.map(({ words }) => words).join(' ')
     const { words } = question
     if (!before || covered(before.words, main).length === 0) return undefined
@@ -144,7 +160,7 @@ export const createAnswerer = ({ lookups, pages, read, answerTo }: Options) => {
   }
 
   /** A worry without a topic asks for the status. */
-  const statusInstead = (question: Question, text: string, world: IntentContext) => {
+  const statusInstead = (question: IntentQuestion, text: string, world: IntentContext) => {
     const { words } = question
     if (
       hasTag(words, 'elsewhere', 'change') ||
@@ -161,7 +177,7 @@ export const createAnswerer = ({ lookups, pages, read, answerTo }: Options) => {
   }
 
   /** Wordy messages and complaints: only the known words count, and a name alone gets its status. */
-  const leniently = (question: Question, text: string, world: IntentContext) => {
+  const leniently = (question: IntentQuestion, text: string, world: IntentContext) => {
     const isUnknownOrder = /^\? (@|it) (to|amount)\b/.test(withoutLead(question.words).join(' '))
     if (isUnknownOrder || strangerIn(question) || hasTag(question.words, 'elsewhere'))
       return undefined

@@ -2,13 +2,13 @@
 import { keyOf } from '../../../base/keys.ts'
 import { guestRef } from '../../../base/sites.ts'
 import type { ClusterSnapshot, GuestState } from '../../../cluster/state/types.ts'
-import type { Service } from '../lookups/saying.ts'
+import type { NamedService } from '../lookups/saying.ts'
 import type { Verb } from './languages/language.ts'
 import { findTarget, type OrderTarget } from './targets.ts'
-import type { Timing } from './timing.ts'
+import type { OrderTiming } from './timing.ts'
 
 /** `mute`, `unmute`, `pause` and `resume` are no tools; routes/chat/own-orders.ts carries them out. */
-export type OrderCall = { tool: string; args: Record<string, unknown>; timing?: Timing }
+export type OrderCall = { tool: string; args: Record<string, unknown>; timing?: OrderTiming }
 
 const MiB = 2 ** 20
 const GiB = 2 ** 30
@@ -127,7 +127,7 @@ const editOf = (verb: Verb, guest: GuestState, value: string): object | undefine
 
 export const serviceCallOf = (
   verb: Verb,
-  { checks, guest, node, owner, application }: Service,
+  { checks, guest, node, owner, application }: NamedService,
 ): OrderCall | undefined => {
   if (checks.length > 0 && (verb === 'pause' || verb === 'resume'))
     return { tool: verb, args: { checks } }

@@ -4,7 +4,7 @@ import type { PageLink } from '../text.ts'
 import { en } from './languages/en.ts'
 import type { Verb } from './languages/language.ts'
 import type { LooseOrder } from './loose-orders.ts'
-import type { Subject } from './names.ts'
+import type { QuestionSubject } from './names.ts'
 import { exampleOf, linkOf } from './suggestions.ts'
 
 export const UNCHANGED = 'Nothing was changed. Do you mean this?'
@@ -14,9 +14,9 @@ export const NO_ORDER = 'Nothing was changed: I do not take that as an order.'
 export const NOT_PLANNED =
   'I cannot plan that, so nothing was changed. Name an exact time, such as 23:30.'
 
-export type Reply = { text: string; offers?: string[]; page?: PageLink | undefined }
+export type OrderReply = { text: string; offers?: string[]; page?: PageLink | undefined }
 
-const pageFor = (verb: Verb, [subject]: readonly Subject[]): PageLink => {
+const pageFor = (verb: Verb, [subject]: readonly QuestionSubject[]): PageLink => {
   if (/^(update|images|rehearse)$/.test(verb)) return { text: 'Updates', href: paths.updates() }
   if (/^(backup|test|restoreOver|addToJob)$/.test(verb))
     return { text: 'Backups', href: paths.backups() }
@@ -28,7 +28,7 @@ const pageFor = (verb: Verb, [subject]: readonly Subject[]): PageLink => {
 }
 
 /** Shows the words of the order, without a button. */
-export const explainOrder = (verb: Verb, subjects: readonly Subject[]): Reply => {
+export const explainOrder = (verb: Verb, subjects: readonly QuestionSubject[]): OrderReply => {
   const name = subjects[0]?.kind === 'guest' ? String(subjects[0].guest.vmid) : 'NAME'
   const example =
     verb === 'restoreOver' ? `restore ${name}` : exampleOf(verb, en.orders.forms[verb]!, name)
@@ -44,7 +44,7 @@ export const explainOrder = (verb: Verb, subjects: readonly Subject[]): Reply =>
   }
 }
 
-export const replyTo = ({ verb, mood, subjects, offers }: LooseOrder): Reply => {
+export const replyTo = ({ verb, mood, subjects, offers }: LooseOrder): OrderReply => {
   if (mood === 'unmeant') return { text: NO_ORDER }
   if (mood === 'repeated')
     return {

@@ -9,7 +9,7 @@ import { findSpelling, squeeze } from '../../../cluster/checks/names.ts'
 import { onlySite } from '../../../cluster/sites/rows.ts'
 import type { ClusterSnapshot, GuestState } from '../../../cluster/state/types.ts'
 import { snapshotLookups } from '../lookups/index.ts'
-import type { Service } from '../lookups/saying.ts'
+import type { NamedService } from '../lookups/saying.ts'
 import { en } from './languages/en.ts'
 import type { Language, TargetKind, Verb } from './languages/language.ts'
 import { callOf, type OrderCall, serviceCallOf } from './order-calls.ts'
@@ -47,7 +47,7 @@ const grammars = languages.map((language) => ({ language, forms: formsOf(languag
 export const readOrder = (
   message: string,
   snapshot: ClusterSnapshot,
-  services: readonly Service[] = [],
+  services: readonly NamedService[] = [],
 ): OrderReading | undefined => {
   const text = message.trim().normalize()
   if (text.length > MAX_LENGTH || text.includes('\n')) return undefined
@@ -65,7 +65,7 @@ type Grammar = {
   /** Also accepts verbs with two swapped letters: "restrat". */
   mistakes: boolean
   snapshot: ClusterSnapshot
-  services: readonly Service[]
+  services: readonly NamedService[]
 }
 
 const readIn = (message: string, grammar: Grammar): OrderReading | undefined => {

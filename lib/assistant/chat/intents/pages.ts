@@ -3,7 +3,7 @@ import type { PageLink } from '../text.ts'
 import { foldCase } from './vocabulary.ts'
 
 /** A page of the menu or the settings. `name` and `keywords` find it, as in the search. */
-export type Page = {
+export type FindablePage = {
   title: string
   href: string
   name?: string
@@ -14,13 +14,16 @@ export type Page = {
 
 export type PageAnswer = { text: string; page: PageLink }
 
-const answerWith = ({ title, href, note }: Page): PageAnswer => ({
+const answerWith = ({ title, href, note }: FindablePage): PageAnswer => ({
   text: note ? `The page "${title}" ${note.says}.` : `You find that on the page "${title}".`,
   page: { text: title, href },
 })
 
 /** `text`: in lower case. */
-export const pageNotedIn = (text: string, pages: readonly Page[]): PageAnswer | undefined => {
+export const pageNotedIn = (
+  text: string,
+  pages: readonly FindablePage[],
+): PageAnswer | undefined => {
   const page = pages.find(({ note }) => note?.words.test(text))
   return page && answerWith(page)
 }
@@ -31,9 +34,12 @@ const stems = (text = ''): string[] =>
     ?.map((word) => word.replace(/s$/, '')) ?? []
 
 /** Its whole name counts more than a keyword. */
-export const pageNamedIn = (message: string, pages: readonly Page[]): PageAnswer | undefined => {
+export const pageNamedIn = (
+  message: string,
+  pages: readonly FindablePage[],
+): PageAnswer | undefined => {
   const typed = stems(message).filter((word) => word !== 'jarvi')
-  const scoreOf = ({ name, keywords }: Page): number =>
+  const scoreOf = ({ name, keywords }: FindablePage): number =>
     (stems(name).every((word) => typed.includes(word)) ? 2 * stems(name).length : 0) +
     Number(stems(keywords).some((word) => typed.includes(word)))
   const [page] = pages.filter(scoreOf).sort((a, b) => scoreOf(b) - scoreOf(a))

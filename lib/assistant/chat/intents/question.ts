@@ -6,7 +6,7 @@ import type { PresentProblem } from '../../../incidents/incidents.ts'
 import type { IntentContext } from '../lookups/saying.ts'
 import { findIncidents, findNumbered, isOf, listNewOutages } from './incidents.ts'
 import { tags } from './languages/en.ts'
-import type { Subject } from './names.ts'
+import type { QuestionSubject } from './names.ts'
 import {
   type Clause,
   hasTag,
@@ -14,16 +14,16 @@ import {
   joined,
   MAX_LENGTH,
   NAME,
-  type Reading,
+  type ParsedText,
   withoutLead,
 } from './reading.ts'
 import { covered } from './vocabulary.ts'
 
-export type Question = Omit<Reading, 'clauses'> & Clause & { isAsked: boolean }
+export type IntentQuestion = Omit<ParsedText, 'clauses'> & Clause & { isAsked: boolean }
 /** `it`: what that word means in the next message, which may be older than this question. `isOutage`: that has an outage. */
-export type LastQuestion = Question & { it: Subject[]; isOutage?: boolean }
+export type LastQuestion = IntentQuestion & { it: QuestionSubject[]; isOutage?: boolean }
 
-type Read = (message: string, world: IntentContext) => Reading[]
+type Read = (message: string, world: IntentContext) => ParsedText[]
 
 export const isOnly = (words: readonly string[], list: string): boolean =>
   new Set(covered(words, `${list} ${NAME}`)).size === words.length
@@ -33,9 +33,9 @@ export const isOnly = (words: readonly string[], list: string): boolean =>
  * objects, and their words only if it needs them. `before`: the last question.
  */
 export const questionsIn = (
-  reading: Reading,
+  reading: ParsedText,
   before: LastQuestion | undefined,
-): [Question, ...Question[]] => {
+): [IntentQuestion, ...IntentQuestion[]] => {
   const hasOrder = reading.clauses.some(
     (clause) =>
       !isQuestion(clause) &&
@@ -60,10 +60,10 @@ export const questionsIn = (
     ...clause,
     isAsked: asking.length > 0,
   }))
-  return questions.flatMap((one) => (before ? followingUp(one, before) : [one])) as [Question]
+  return questions.flatMap((one) => (before ? followingUp(one, before) : [one])) as [IntentQuestion]
 }
 
-const followingUp = (question: Question, before: LastQuestion): Question[] => {
+const followingUp = (question: IntentQuestion, before: LastQuestion): IntentQuestion[] => {
   const { words, subjects, site, span, isAsked } = question
   const isAgain = hasTag(words.slice(0, 2), 'again') || words.at(-1) === 'also'
   const kinds = words.filter((word) => hasTag([word], 'node', 'guest', 'vm', 'ct'))
@@ -114,8 +114,8 @@ export const questionBefore = (world: IntentContext, read: Read): LastQuestion |
       if (!reading) return undefined
       const [question] = questionsIn(reading, before)
       const isRanking = hasTag(question.words, 'most', 'least')
-      const isDown = (some: Subject[]): boolean => findIncidents(some, world).some(isOutage)
-      const about = (subjects: Subject[], it = subjects) => ({
+      const isDown = (some: QuestionSubject[]): boolean => findIncidents(some, world).some(isOutage)
+      const about = (subjects: QuestionSubject[], it = subjects) => ({
         ...question,
         subjects,
         it,
@@ -136,7 +136,7 @@ export const questionBefore = (world: IntentContext, read: Read): LastQuestion |
     }, undefined)
 
 /** If one Docker container or unit has failed, "stop it" does not mean its whole guest. */
-const subjectOf = (outage: PresentProblem, world: IntentContext, read: Read): Subject[] => {
+const subjectOf = (outage: PresentProblem, world: IntentContext, read: Read): QuestionSubject[] => {
   const services = namedIn(outage.detail ?? '', world, read).filter(
     (one) => one.kind === 'service' && isOf(outage, one, world),
   )
@@ -145,7 +145,7 @@ const subjectOf = (outage: PresentProblem, world: IntentContext, read: Read): Su
 
 /** In a first message, "it" means what has just gone down. */
 export const assumeOutage = (
-  reading: Reading,
+  reading: ParsedText,
   world: IntentContext,
   read: Read,
 ): LastQuestion | undefined => {
@@ -156,7 +156,10 @@ export const assumeOutage = (
 }
 
 /** Of several things in an answer, "it" means the one that has the most urgent incident. */
-const findUrgentSubject = (named: Subject[], world: IntentContext): Subject[] | undefined => {
+const findUrgentSubject = (
+  named: QuestionSubject[],
+  world: IntentContext,
+): QuestionSubject[] | undefined => {
   const [first, second] = (world.problems ?? []).filter((problem) =>
     named.some((one) => isOf(problem, one, world)),
   )
@@ -167,19 +170,22 @@ const findUrgentSubject = (named: Subject[], world: IntentContext): Subject[] | 
 /** The reader takes no longer text. */
 const SENTENCE = MAX_LENGTH
 
-const namedIn = (answer: string, world: IntentContext, read: Read): Subject[] =>
+const namedIn = (answer: string, world: IntentContext, read: Read): QuestionSubject[] =>
   joined(read(answer.slice(0, SENTENCE).replaceAll('\n', ' '), world)[0]?.clauses ?? []).subjects
 
-export const siteOf = (subject: Subject): { id: SiteId } | undefined => {
+export const siteOf = (subject: QuestionSubject): { id: SiteId } | undefined => {
   if (subject.kind === 'store') return undefined
   if (subject.kind === 'service') return subject.service.guest && { id: subject.service.guest.site }
   return { id: (subject.kind === 'node' ? subject.node : subject.guest).site }
 }
 
 /** Of a node and its guest or storage, the node only says where: "local on pve". So does the guest of a service. */
-export const subjectsOf = ({ subjects, site }: Pick<Question, 'subjects' | 'site'>): Subject[] => {
+export const subjectsOf = ({
+  subjects,
+  site,
+}: Pick<IntentQuestion, 'subjects' | 'site'>): QuestionSubject[] => {
   const hosts = subjects.flatMap((s) => (s.kind === 'guest' ? [guestRef(s.guest)] : []))
-  const hostOf = (s: Subject) =>
+  const hostOf = (s: QuestionSubject) =>
     s.kind === 'service' && s.service.guest ? guestRef(s.service.guest) : ''
   const hosted = subjects.filter((s) => hosts.includes(hostOf(s)))
   const inSite = (hosted.length > 0 ? hosted : subjects).filter(
@@ -187,11 +193,11 @@ export const subjectsOf = ({ subjects, site }: Pick<Question, 'subjects' | 'site
   )
   const nodes = inSite.flatMap((s) => (s.kind === 'node' ? [s.node.name] : []))
   // In "cannot ssh into pve", the units of that name on other nodes are not meant.
-  const isElsewhere = (s: Subject): boolean =>
+  const isElsewhere = (s: QuestionSubject): boolean =>
     s.kind === 'service' && nodes.length > 0 && !nodes.includes(s.service.guest?.node ?? nodes[0]!)
   const others = inSite.filter((s) => s.kind !== 'node' && !isElsewhere(s))
   return (others.length > 0 ? others : inSite.filter((s) => !isElsewhere(s))).flatMap(
-    (s): Subject[] => {
+    (s): QuestionSubject[] => {
       if (s.kind !== 'store') return [s]
       const stores = s.stores.filter(
         (one) =>

@@ -4,9 +4,9 @@ import type { TopicWords } from '../../../base/topic-words.ts'
 import type { SiteState } from '../../../cluster/state/types.ts'
 import type { IntentContext } from '../lookups/saying.ts'
 import { isPasted } from '../text.ts'
-import { type Tag, tags } from './languages/en.ts'
+import { tags, type WordTag } from './languages/en.ts'
 import type { Language } from './languages/language.ts'
-import { type Names, namesOf, type Subject } from './names.ts'
+import { type NameIndex, namesOf, type QuestionSubject } from './names.ts'
 import { SPAN } from './spans.ts'
 import { ARTICLE, covered, createVocabulary, foldCase, type Word } from './vocabulary.ts'
 
@@ -18,7 +18,7 @@ const TIME = '~'
 export type Clause = {
   /** English words without articles. */
   words: string[]
-  subjects: Subject[]
+  subjects: QuestionSubject[]
   /** As typed. */
   unknown: string[]
   /** The words for a time, such as `last night`. */
@@ -26,13 +26,13 @@ export type Clause = {
   hasQuestionMark?: boolean
 }
 
-export type Reading = {
+export type ParsedText = {
   language: Language
   clauses: Clause[]
   site: SiteState | undefined
 }
 
-export const hasTag = (words: readonly string[], ...wanted: Tag[]): boolean =>
+export const hasTag = (words: readonly string[], ...wanted: WordTag[]): boolean =>
   wanted.some((tag) => covered(words, tags[tag]).length > 0)
 
 /** Words before the first one that tells a question from an order. */
@@ -72,7 +72,7 @@ export const createReader = (topics: readonly TopicWords[]) => {
   const vocabulary = createVocabulary(topics)
   const ownPhrases = topics.map(({ words }) => words).join(' ')
 
-  const read = (given: Word[], names: Names, world: IntentContext, prefersNames: boolean) => {
+  const read = (given: Word[], names: NameIndex, world: IntentContext, prefersNames: boolean) => {
     const english = given.map((word) => word.english ?? UNKNOWN)
     const inPhrase = new Set(covered(english, ownPhrases, 2))
     const isWord = (at: number): boolean =>
@@ -110,7 +110,7 @@ export const createReader = (topics: readonly TopicWords[]) => {
     }
   }
 
-  return (message: string, world: IntentContext): Reading[] => {
+  return (message: string, world: IntentContext): ParsedText[] => {
     if (message.length > MAX_LENGTH || isPasted(message) || LOG_LINE.test(message.trim())) return []
     const { language, words } = vocabulary.wordsOf(message)
     const said = words.map((word) => (language.code === 'en' ? word.typed : (word.english ?? '')))
@@ -122,7 +122,7 @@ export const createReader = (topics: readonly TopicWords[]) => {
     const [asNames, asWords] = [true, false].map((prefersNames) => ({
       ...read(words, names, world, prefersNames),
       language,
-    })) as [Reading, Reading]
+    })) as [ParsedText, ParsedText]
     const isWordLikelier = words.length === 1 || joined(asWords.clauses).subjects.length > 0
     return isWordLikelier ? [asWords, asNames] : [asNames, asWords]
   }
@@ -147,17 +147,17 @@ const add = (clauses: Clause[], word: string, next = ''): Clause => {
 /** The longest name at the start of `words`, with its number of words. Only one that ends in an unknown word may be misspelt. */
 const nameAt = (
   words: string[],
-  names: Names,
+  names: NameIndex,
   isWord: boolean,
   unknown: boolean[],
-): [number, Subject[]] | [] => {
+): [number, QuestionSubject[]] | [] => {
   for (let length = words.length; length > 0; length--) {
     const some = words.slice(0, length)
     if (some.includes(',') || some.includes('?') || (length === 1 && isWord)) continue
     const exact = names.exact(some)
     const subjects = exact.length > 0 || !unknown[length - 1] ? exact : names.similar(some)
     // Units have names such as `cron` and `docker`.
-    const isUnit = (s: Subject) => s.kind === 'service' && s.service.checks.length === 0
+    const isUnit = (s: QuestionSubject) => s.kind === 'service' && s.service.checks.length === 0
     if (length === 1 && !unknown[0] && subjects.every(isUnit)) continue
     if (subjects.length > 0) return [length, subjects]
   }

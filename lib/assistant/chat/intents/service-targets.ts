@@ -2,7 +2,7 @@
 
 import { guestRef, refIn } from '../../../base/sites.ts'
 import type { ClusterSnapshot } from '../../../cluster/state/types.ts'
-import type { Service } from '../lookups/saying.ts'
+import type { NamedService } from '../lookups/saying.ts'
 import type { Verb } from './languages/language.ts'
 import { normalise } from './names.ts'
 import { uniqueName } from './site-names.ts'
@@ -14,9 +14,9 @@ const KIND =
 /** `said`: `grafana`, `nginx service in 302`, or a guest, which stands for its checked services. */
 export const findServices = (
   snapshot: ClusterSnapshot,
-  services: readonly Service[],
+  services: readonly NamedService[],
   said: string,
-): Service[] => {
+): NamedService[] => {
   const called = (name: string) =>
     services.filter(({ names }) =>
       names.some((one) => [name, name.replace(KIND, '')].map(normalise).includes(normalise(one))),
@@ -25,12 +25,12 @@ export const findServices = (
     const refs = findTarget(snapshot, where, 'guest').exact.map(
       (one) => one.kind === 'guest' && guestRef(one.guest),
     )
-    return ({ guest }: Service) => guest !== undefined && refs.includes(guestRef(guest))
+    return ({ guest }: NamedService) => guest !== undefined && refs.includes(guestRef(guest))
   }
   const [, name, where] = /^(.+) (?:in|on|inside) (.+)$/.exec(said) ?? []
   const found = called(said)
   if (found.length > 0) return found
-  const isOn = (where: string, { node }: Service): boolean =>
+  const isOn = (where: string, { node }: NamedService): boolean =>
     node !== undefined &&
     findTarget(snapshot, where, 'node').exact.some(
       (one) => one.kind === 'node' && one.node.name === refIn(node.site, node.name),
@@ -42,7 +42,7 @@ export const findServices = (
 /** For a button. `isInGuest`: the order acts on its container or unit. Only a restart acts on a whole application. */
 export const serviceName = (
   snapshot: ClusterSnapshot,
-  { name, guest, node, owner, application }: Service,
+  { name, guest, node, owner, application }: NamedService,
   isInGuest: boolean,
   verb: Verb,
 ): string => {

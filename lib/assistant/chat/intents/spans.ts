@@ -3,12 +3,12 @@ import { days, hours } from '../../../base/clock.ts'
 import { dueAtOf } from './timing.ts'
 
 /** Milliseconds since 1970. `name` begins a sentence. */
-export type Span = { name: string; from: number; to: number }
+export type NamedPeriod = { name: string; from: number; to: number }
 
-export const isIn = (span: Span | undefined, at: number): boolean =>
+export const isIn = (span: NamedPeriod | undefined, at: number): boolean =>
   !span || (at >= span.from && at <= span.to)
 
-export const lastHours = (n: number, now: number): Span => ({
+export const lastHours = (n: number, now: number): NamedPeriod => ({
   name: n === 1 ? 'In the last hour' : `In the last ${n > 48 ? `${n / 24} days` : `${n} hours`}`,
   from: now - hours(n),
   to: now,
@@ -20,7 +20,7 @@ export const SPAN =
   /\b(?:(?:last|past|this|for a|(?:in|over) (?:a|the)) (?:(\d{1,3}|few|couple(?: of)?) ?)?(h|hours?|hrs?|d|days?|weeks?|wk|weekend|months?)|(\d{1,3}) ?(h|hours?|hrs?|d|days?)|(?:last )?night(?:'?s)?|overnight|tonight|today(?:'?s)?|this morning|(?:since )?yesterday(?:'?s)?|lately|recently|(?:since|on|last) (?:mon|tues|wednes|thurs|fri|satur|sun)day)\b/
 
 /** `phrase` has matched `SPAN`. Undefined if it can mean the future. */
-export const spanOf = (phrase: string, now: number, timeZone: string): Span | undefined => {
+export const spanOf = (phrase: string, now: number, timeZone: string): NamedPeriod | undefined => {
   const last = (time: string, before = now) =>
     dueAtOf({ kind: 'at', time }, before - days(1), timeZone)
   const [, amount, unit, bareAmount, bareUnit] = SPAN.exec(phrase) ?? []

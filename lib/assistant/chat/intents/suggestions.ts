@@ -6,11 +6,11 @@ import type { Lookup } from '../lookups/lookup.ts'
 import { plainText } from '../lookups/saying.ts'
 import type { PageLink } from '../text.ts'
 import type { Language, Verb } from './languages/language.ts'
-import type { Subject } from './names.ts'
-import { type Question, subjectsOf } from './question.ts'
+import type { QuestionSubject } from './names.ts'
+import { type IntentQuestion, subjectsOf } from './question.ts'
 import { translate } from './translate.ts'
 
-export const linkOf = (subject: Subject): PageLink => {
+export const linkOf = (subject: QuestionSubject): PageLink => {
   if (subject.kind === 'guest')
     return { text: guestLabel(subject.guest), href: paths.guest(guestRef(subject.guest)) }
   if (subject.kind === 'node')
@@ -28,7 +28,7 @@ export const linkOf = (subject: Subject): PageLink => {
 /** `Memory of 303 homeassistant` and its page. The text is also the question for it. */
 export const topicOf = (
   lookup: Pick<Lookup, 'title' | 'page' | 'isOnlyOnPage'>,
-  question: Question,
+  question: IntentQuestion,
 ): PageLink => {
   const links = subjectsOf(question).map(linkOf)
   const of =

@@ -4,7 +4,7 @@ import { timeOfDay } from '../../../base/format.ts'
 import type { Language } from './languages/language.ts'
 
 /** `for`: runs now and is undone after `ms`. `time`: `23:30`, in the configured time zone. */
-export type Timing = { kind: 'in' | 'for'; ms: number } | { kind: 'at'; time: string }
+export type OrderTiming = { kind: 'in' | 'for'; ms: number } | { kind: 'at'; time: string }
 
 const TONIGHT = '02:00'
 const MAX_DELAY_MS = days(7)
@@ -18,7 +18,10 @@ const UNITS = [
 ] as const
 
 /** `phrase` has matched `later` of its language. Undefined if it names no exact time. */
-export const readTiming = (phrase: string, { orders: { times } }: Language): Timing | undefined => {
+export const readTiming = (
+  phrase: string,
+  { orders: { times } }: Language,
+): OrderTiming | undefined => {
   if (phrase === times.tonight) return { kind: 'at', time: TONIGHT }
   if (phrase.startsWith(`${times.at} `)) return readTimeOfDay(phrase)
   const [, amount = '', unit = ''] =
@@ -29,7 +32,7 @@ export const readTiming = (phrase: string, { orders: { times } }: Language): Tim
   return { kind: phrase.startsWith(`${times.for} `) ? 'for' : 'in', ms }
 }
 
-const readTimeOfDay = (phrase: string): Timing | undefined => {
+const readTimeOfDay = (phrase: string): OrderTiming | undefined => {
   const [digits = '', minute = '00'] = phrase.match(/\d+/g) ?? []
   const half = /[ap]m$/.exec(phrase)?.[0]
   const given = Number(digits)
@@ -46,7 +49,7 @@ const sinceMidnight = (time: string) =>
   hours(Number(time.slice(0, 2))) + minutes(Number(time.slice(3)))
 
 /** The next such moment, in milliseconds since 1970. */
-export const dueAtOf = (timing: Timing, now: number, timeZone: string): number => {
+export const dueAtOf = (timing: OrderTiming, now: number, timeZone: string): number => {
   if (timing.kind !== 'at') return now + timing.ms
   const ahead = sinceMidnight(timing.time) - sinceMidnight(timeOfDay(now, timeZone))
   const due = now - (now % minutes(1)) + (ahead > 0 ? ahead : ahead + days(1))

@@ -4,10 +4,10 @@ import { siteOfKey } from '../../../base/sites.ts'
 import { onlySite } from '../../../cluster/sites/rows.ts'
 import { guestLabel, realGuests } from '../lookups/guests.ts'
 import { type Asked, forEach, type Lookup, type Said, together } from '../lookups/lookup.ts'
-import { type IntentContext, plainText, type Service } from '../lookups/saying.ts'
+import { type IntentContext, type NamedService, plainText } from '../lookups/saying.ts'
 import { tags } from './languages/en.ts'
-import type { Subject } from './names.ts'
-import { type Question, siteOf, subjectsOf } from './question.ts'
+import type { QuestionSubject } from './names.ts'
+import { type IntentQuestion, siteOf, subjectsOf } from './question.ts'
 import { hasTag, isQuestion, NAME, UNKNOWN, withoutLead } from './reading.ts'
 import { spanOf } from './spans.ts'
 import { covered } from './vocabulary.ts'
@@ -17,7 +17,7 @@ export type Fit = { lookup: Lookup; said: NonNullable<Said>; at: Set<number>; ow
 
 /** The look-ups that know a word of the question and can answer it, the best first. */
 export const fitsOf = (
-  question: Question,
+  question: IntentQuestion,
   lookups: readonly Lookup[],
   world: IntentContext,
 ): Fit[] => {
@@ -43,7 +43,7 @@ const MOST_UNKNOWN = { clear: 3, weak: 1 }
 
 /** The answers to give, or `either` of several topics. Undefined if the rules must not answer. */
 export const choose = (
-  question: Question,
+  question: IntentQuestion,
   lookups: readonly Lookup[],
   world: IntentContext,
 ): { fits: Fit[]; either: boolean } | undefined => {
@@ -89,7 +89,7 @@ const NO_NAME =
   /(\w{3}(ing|ed|ly|est|ful|less|ous|ive|tion|ness)|days?)$|^(\w{1,2}|life|different|stuff|course|sure|anyone|everybody|him|her|those|such|most|fire|hold|track|top|fun|once|twice|two|three|four|five|ages|while|good|bad|worse|safe|ready|done|due|low|high|soon|risk|danger|earth|hell|heck|average|purpose|schedule|order|shape|sync|point|case|fact|general|particular|family|kids|wife|husband|vacation|holiday|week|month|year|hour|minute)s?$/
 
 /** An unknown word where a name would stand: "is plex running", "status of 304". */
-export const strangerIn = (question: Question): string | undefined => {
+export const strangerIn = (question: IntentQuestion): string | undefined => {
   const { words, unknown, subjects } = question
   const positions = words
     .flatMap((word, at) => (word === UNKNOWN ? [at] : []))
@@ -105,7 +105,7 @@ export const strangerIn = (question: Question): string | undefined => {
 }
 
 /** Also a report of what somebody did, and a sentence that begins with an unknown verb. */
-const isOrder = (question: Question, inPhrase: number[]): boolean => {
+const isOrder = (question: IntentQuestion, inPhrase: number[]): boolean => {
   if (isQuestion(question)) return false
   const words = question.words.map((word, at) =>
     inPhrase.includes(at) && !/^(back|up)$/.test(word) ? '' : word,
@@ -123,7 +123,11 @@ const isOrder = (question: Question, inPhrase: number[]): boolean => {
 }
 
 /** Narrows the world to the site, node and kind of guests that a question is about. */
-const askedOf = (question: Question, world: IntentContext, subject?: Subject): Asked => {
+const askedOf = (
+  question: IntentQuestion,
+  world: IntentContext,
+  subject?: QuestionSubject,
+): Asked => {
   const { words } = question
   const site = (subject && siteOf(subject)) ?? question.site
   const whole = site ? onlySite(world.snapshot, site.id) : world.snapshot
@@ -155,7 +159,7 @@ const withLeftOut = ({ kind, leftOut }: Asked, said: Said): Said => {
   return leftOut.length > 0 ? together([said, note], (texts) => texts.join('\n\n')) : said
 }
 
-const ofService = (lookup: Lookup, asked: Asked, service: Service): Said => {
+const ofService = (lookup: Lookup, asked: Asked, service: NamedService): Said => {
   const { name, guest } = service
   const own = lookup.service?.(asked, service)
   if (own) return own
@@ -165,7 +169,7 @@ const ofService = (lookup: Lookup, asked: Asked, service: Service): Said => {
   return together([said], about)
 }
 
-export const answerOf = (lookup: Lookup, question: Question, world: IntentContext): Said => {
+export const answerOf = (lookup: Lookup, question: IntentQuestion, world: IntentContext): Said => {
   const { span, subjects } = question
   const asked = askedOf(question, world)
   if (span && (!asked.span || (!lookup.knowsPast && !/today|morning/.test(span)))) return undefined
@@ -194,7 +198,11 @@ export const answerOf = (lookup: Lookup, question: Question, world: IntentContex
   )
 }
 
-export const offersOf = (lookup: Lookup, question: Question, world: IntentContext): string[] => {
+export const offersOf = (
+  lookup: Lookup,
+  question: IntentQuestion,
+  world: IntentContext,
+): string[] => {
   if (!lookup.offers || world.reader?.caller.scope === 'view') return []
   const subjects = subjectsOf(question)
   if (subjects.length === 0) return lookup.offers(askedOf(question, world), undefined)

@@ -1,14 +1,14 @@
 /** A look-up: a topic, the words that ask for it, and its answers for each kind of object. */
 import type { TopicWords } from '../../../base/topic-words.ts'
 import type { GuestState, NodeState, StorageState } from '../../../cluster/state/types.ts'
-import type { Tag } from '../intents/languages/en.ts'
-import type { Subject } from '../intents/names.ts'
-import type { Span } from '../intents/spans.ts'
-import type { IntentContext, Service } from './saying.ts'
+import type { WordTag } from '../intents/languages/en.ts'
+import type { QuestionSubject } from '../intents/names.ts'
+import type { NamedPeriod } from '../intents/spans.ts'
+import type { IntentContext, NamedService } from './saying.ts'
 
 /** A question, with only the site, node and kind of guests that it names in its snapshot. */
 export type Asked = IntentContext & {
-  has(...tags: Tag[]): boolean
+  has(...tags: WordTag[]): boolean
   /** Whether it has one of these words, as `TopicWords` spells them. */
   says(words: string): boolean
   /** Whether the object with this key is in the site that it is about. */
@@ -18,7 +18,7 @@ export type Asked = IntentContext & {
   kind?: GuestState['kind'] | undefined
   /** The guests of the other kind. */
   leftOut: readonly GuestState[]
-  span?: Span | undefined
+  span?: NamedPeriod | undefined
 }
 
 /** Markdown, or a function that reads it from the cluster. Undefined if the question does not fit. */
@@ -46,13 +46,13 @@ export type Lookup = TopicWords & {
   /** The read-only tools whose facts it tells. */
   covers?: readonly string[]
   /** The orders that its page has buttons for, about one object or about all. */
-  offers?(asked: Asked, subject: Subject | undefined): string[]
+  offers?(asked: Asked, subject: QuestionSubject | undefined): string[]
   /** By default the answers of `node` or `guest` for each of them. */
   all?(asked: Asked): Said
   node?(asked: Asked, node: NodeState): Said
   guest?(asked: Asked, guest: GuestState): Said
   /** By default the answer for its guest. */
-  service?(asked: Asked, service: Service): Said
+  service?(asked: Asked, service: NamedService): Said
   /** Storages of one name, on several nodes. */
   store?(asked: Asked, stores: StorageState[]): Said
 }

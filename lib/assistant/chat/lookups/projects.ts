@@ -2,23 +2,23 @@
 import { age, count } from '../../../base/format.ts'
 import { paths } from '../../../base/urls.ts'
 import type { ProjectStore } from '../../../workspaces/projects/store.ts'
-import type { Project, Risk } from '../../../workspaces/projects/types.ts'
+import type { Project, ProjectRisk } from '../../../workspaces/projects/types.ts'
 import type { Lookup } from './lookup.ts'
 import { plainText } from './saying.ts'
 
 const MAX_LISTED = 20
 
-const HAVING: Record<Risk, string> = {
+const HAVING: Record<ProjectRisk, string> = {
   uncommitted: ' with uncommitted work',
   unpushed: ' with unpushed commits',
   'no-backup': ' without a backup',
 }
 
-const isUnknown = ({ git, backup }: Project, risk: Risk) =>
+const isUnknown = ({ git, backup }: Project, risk: ProjectRisk) =>
   risk === 'no-backup' ? backup === 'unknown' : git && git[risk] === undefined
 
 /** As Markdown. Says what the scan could not see, so that "0 projects" is not read as "all safe". */
-export const listProjects = (store: ProjectStore, now: number, risk?: Risk): string => {
+export const listProjects = (store: ProjectStore, now: number, risk?: ProjectRisk): string => {
   const scans = store.scans()
   if (scans.length === 0) return 'No host was scanned yet. Start a scan at /projects.'
   const all = store.list()

@@ -5,12 +5,12 @@
 import { isFresh } from '../../../base/clock.ts'
 import { age, bytes, percent } from '../../../base/format.ts'
 import { clean } from '../../../base/log.ts'
-import type { FileSystem, Owner } from '../../../cluster/inside/types.ts'
+import type { FileSystem, ServiceOwner } from '../../../cluster/inside/types.ts'
 import type { NodeMachineState } from '../../../cluster/state/machines.ts'
 import type {
   ClusterSnapshot,
   GuestState,
-  Part,
+  SourceStatus,
   TaskState,
   Use,
 } from '../../../cluster/state/types.ts'
@@ -18,9 +18,9 @@ import type { PresentProblem } from '../../../incidents/incidents.ts'
 import type { ThresholdsOf } from '../../../incidents/thresholds.ts'
 import type { ToolCall } from '../../../tools/define-tool.ts'
 import type { Reader } from '../../../tools/types.ts'
-import type { Risk } from '../../../workspaces/projects/types.ts'
+import type { ProjectRisk } from '../../../workspaces/projects/types.ts'
 import type { EnvironmentChoice } from '../intents/environment-orders.ts'
-import type { Exchange } from '../store.ts'
+import type { ChatExchange } from '../store.ts'
 import type { PageLink } from '../text.ts'
 
 /** An event as a sentence. `at` in milliseconds since 1970. */
@@ -33,7 +33,7 @@ type FindEvents = (wanted: {
 }) => readonly EventText[]
 
 /** A check, a Docker container or a unit, or those of one application together. */
-export type Service = {
+export type NamedService = {
   name: string
   /** What people may call it, including `name`. */
   names: string[]
@@ -41,7 +41,7 @@ export type Service = {
   guest?: GuestState | undefined
   /** It runs on this node itself. */
   node?: NodeMachineState | undefined
-  owner?: Owner | undefined
+  owner?: ServiceOwner | undefined
   /** It stands for a whole application, which `application_restart` finds by this name or id. */
   application?: string | undefined
 }
@@ -64,14 +64,14 @@ export type IncidentCard = {
 }
 
 export type IntentContext = {
-  services?: readonly Service[] | undefined
+  services?: readonly NamedService[] | undefined
   /** As Markdown: the checks and the state of a service. */
-  describeService?(world: IntentContext, service: Service): string
+  describeService?(world: IntentContext, service: NamedService): string
   describeServicesIn?(world: IntentContext, guest: GuestState): string[]
   /** The person or script for whom Jarvis has started a task. */
   requesterOf?(task: TaskState): string | undefined
   /** As Markdown: all projects, or those with this risk. */
-  listProjects?(risk?: Risk): string | undefined
+  listProjects?(risk?: ProjectRisk): string | undefined
   snapshot: ClusterSnapshot
   thresholds: ThresholdsOf
   /** What is wrong now, the most urgent first. */
@@ -88,7 +88,7 @@ export type IntentContext = {
   events?: readonly EventText[] | FindEvents | undefined
   addressOf?(guest: GuestState): string | undefined
   /** The messages before this one, oldest first, for "it" and "and pve?". */
-  earlier?: readonly Exchange[] | undefined
+  earlier?: readonly ChatExchange[] | undefined
   /** Who asks, for look-ups that call a tool or show less to viewers. */
   reader?: Reader | undefined
   timeZone: string
@@ -124,7 +124,7 @@ export const joinNames = (names: string[], most = 24): string => {
 }
 
 /** Adds the age of the data, and a warning if it is stale or incomplete. */
-export const withAge = (part: Part, now: number, text: string): string => {
+export const withAge = (part: SourceStatus, now: number, text: string): string => {
   if (part.at === undefined) return noData(part)
   const ago = `${age(part.at, now)} ago`
   if (!isFresh(part, now)) return `Stale, last updated ${ago}. At that time: ${text}`
@@ -132,7 +132,7 @@ export const withAge = (part: Part, now: number, text: string): string => {
   return `${text} As of ${ago}.${incomplete}`
 }
 
-const noData = ({ failure }: Part) =>
+const noData = ({ failure }: SourceStatus) =>
   failure
     ? `I cannot see it. ${sentence(failure.text)}`
     : 'I cannot see it yet: the first reading is on its way.'

@@ -6,7 +6,7 @@
 import { type Clock, seconds } from '../../../base/clock.ts'
 import { AppError } from '../../../base/errors.ts'
 import type { Requester } from '../../../base/requester.ts'
-import type { Stop } from '../../llm/types.ts'
+import type { ModelStopReason } from '../../llm/types.ts'
 import type { Chat, LiveTurn } from '../chat.ts'
 import { textWithOffers } from '../text.ts'
 import { clientTaskOf, titleOf } from './client-tasks.ts'
@@ -23,14 +23,14 @@ export type OpenAiOptions = {
   approvalUrl(id: number): string
 }
 
-export type Usage = { prompt_tokens: number; completion_tokens: number; total_tokens: number }
+export type OpenAiUsage = { prompt_tokens: number; completion_tokens: number; total_tokens: number }
 
 /** Parts of the answer. The last one is `end`. */
 export type AnswerPart =
   | { type: 'text'; text: string }
   /** What the answer waits for. Empty once that is over. */
   | { type: 'status'; text: string }
-  | { type: 'end'; usage: Usage; finish: Finish }
+  | { type: 'end'; usage: OpenAiUsage; finish: Finish }
 type Finish = 'stop' | 'length' | 'content_filter'
 
 /**
@@ -177,15 +177,15 @@ const describeCall = (
   return `> ${tool}: ${first.slice(0, 200)}\n\n`
 }
 
-const NO_USAGE: Usage = { prompt_tokens: 0, completion_tokens: 0, total_tokens: 0 }
+const NO_USAGE: OpenAiUsage = { prompt_tokens: 0, completion_tokens: 0, total_tokens: 0 }
 
-const usageOf = ({ in: asked, out }: { in: number; out: number }): Usage => ({
+const usageOf = ({ in: asked, out }: { in: number; out: number }): OpenAiUsage => ({
   prompt_tokens: asked,
   completion_tokens: out,
   total_tokens: asked + out,
 })
 
-const FINISHES: Partial<Record<Stop, Finish>> = {
+const FINISHES: Partial<Record<ModelStopReason, Finish>> = {
   length: 'length',
   repeated: 'length',
   declined: 'content_filter',

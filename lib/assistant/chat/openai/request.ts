@@ -17,12 +17,12 @@ export const chatRequest = z.looseObject({
 })
 export type ChatRequest = z.infer<typeof chatRequest>
 
-export type Exchange = { question: string; answer: string }
+export type OpenAiExchange = { question: string; answer: string }
 
 export type ParsedQuestion = {
   question: string
   /** Earlier messages, as the client sends them. */
-  history: Exchange[]
+  history: OpenAiExchange[]
   /** The question contains documents or search results, which others wrote. */
   tainted?: string | undefined
   /** Nobody may have typed it, or not just now: it must change nothing. */
@@ -47,7 +47,7 @@ export const parseQuestion = (request: ChatRequest): ParsedQuestion | undefined 
   if (goesOn) conversation.push({ role: 'user', text: GO_ON })
   const last = conversation.at(-1)
   if (last?.role !== 'user' || !last.text.trim()) return undefined
-  const history: Exchange[] = []
+  const history: OpenAiExchange[] = []
   for (const { role, text } of conversation.slice(0, -1)) {
     if (role === 'user') history.push({ question: text, answer: '' })
     else if (history.length > 0) history.at(-1)!.answer += text

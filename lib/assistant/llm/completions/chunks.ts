@@ -1,11 +1,11 @@
 /** Reads the stream of OpenAI's chat completions API, as the servers that imitate it write it. */
 import { randomUUID } from 'node:crypto'
 import type OpenAI from 'openai'
-import type { Usage } from '../../../base/model-usage.ts'
+import type { TokenUsage } from '../../../base/model-usage.ts'
 import { limitLength } from '../answer.ts'
 import { parseArguments } from '../arguments.ts'
-import type { Watch } from '../local-health.ts'
-import type { Message, Prompt, RawPart, Stop } from '../types.ts'
+import type { AnswerWatch } from '../local-health.ts'
+import type { ModelMessage, ModelStopReason, Prompt, RawPart } from '../types.ts'
 import { createRepetitionCheck } from './repetition.ts'
 import { createTextCallReader } from './text-calls.ts'
 import { createThoughtFilter, type Habits } from './thoughts.ts'
@@ -30,7 +30,7 @@ type Call = { index?: number; id?: string; name: string; raw: string; extra?: un
 
 type Options = {
   prompt: Prompt
-  watch: Watch
+  watch: AnswerWatch
   habits: Habits
   keepExtra(call: string, extra: Extra): void
 }
@@ -100,7 +100,7 @@ const createContentReader = ({ tools }: Prompt, given: string[], habits: Habits)
   }
 }
 
-const textsOfOthers = (message: Message): string[] => {
+const textsOfOthers = (message: ModelMessage): string[] => {
   if (message.role === 'results') return message.results.map(({ text }) => text)
   return message.role === 'user' ? [message.text] : []
 }
@@ -167,14 +167,14 @@ const NORMAL_END =
   /^(?:stop|tool_calls|function_call|tool_use|end_turn|stop_sequence|eos(?:_token)?)?$/i
 
 /** Servers pass on the words of their own filters, such as Gemini's SAFETY, so only a known end counts as normal. */
-const stopOf = (reason: string, hasCalls: boolean): Stop => {
+const stopOf = (reason: string, hasCalls: boolean): ModelStopReason => {
   if (/^(?:length|max_tokens)$/i.test(reason)) return 'length'
   if (/filter|safety|refusal|prohibited|blocklist/i.test(reason)) return 'declined'
   if (!NORMAL_END.test(reason)) return 'unknown'
   return hasCalls ? 'tools' : 'end'
 }
 
-const usageOf = (reported: OpenAI.CompletionUsage): Usage => {
+const usageOf = (reported: OpenAI.CompletionUsage): TokenUsage => {
   const cacheRead = reported.prompt_tokens_details?.cached_tokens ?? 0
   return {
     in: Math.max(0, (reported.prompt_tokens ?? 0) - cacheRead),

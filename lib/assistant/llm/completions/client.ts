@@ -3,7 +3,7 @@ import type OpenAI from 'openai'
 import { estimateTokens } from '../answer.ts'
 import { ModelError } from '../failures.ts'
 import type { Fetch } from '../fetch-without-timeout.ts'
-import type { Watch } from '../local-health.ts'
+import type { AnswerWatch } from '../local-health.ts'
 import {
   argumentsOf,
   notEmpty,
@@ -12,7 +12,7 @@ import {
   validName,
   withCurrentData,
 } from '../text.ts'
-import type { Message, Prompt, RawPart } from '../types.ts'
+import type { ModelMessage, Prompt, RawPart } from '../types.ts'
 import { type Extra, readChunks } from './chunks.ts'
 import type { Habits } from './thoughts.ts'
 
@@ -27,7 +27,7 @@ type Options = {
 }
 
 /** `fields`: the model, the length of the answer, and what else this server takes. */
-type Completion = { prompt: Prompt; key: string; watch: Watch; fields: { model: string } }
+type Completion = { prompt: Prompt; key: string; watch: AnswerWatch; fields: { model: string } }
 type ExtraOf = (call: string) => Extra
 
 /** Disables the time-out of the SDK; the watch has its own. */
@@ -97,7 +97,10 @@ const bodyOf = (prompt: Prompt, extraOf: ExtraOf): Body => ({
   }),
 })
 
-const messagesOf = (message: Message, extraOf: ExtraOf): OpenAI.ChatCompletionMessageParam[] => {
+const messagesOf = (
+  message: ModelMessage,
+  extraOf: ExtraOf,
+): OpenAI.ChatCompletionMessageParam[] => {
   if (message.role === 'user') return [{ role: 'user', content: notEmpty(message.text) }]
   if (message.role === 'results')
     return message.results.map(({ id, text, failed }) => ({

@@ -6,12 +6,12 @@
 import { createHash } from 'node:crypto'
 import type Anthropic from '@anthropic-ai/sdk'
 import { seconds } from '../../../base/clock.ts'
-import type { Usage } from '../../../base/model-usage.ts'
+import type { TokenUsage } from '../../../base/model-usage.ts'
 import { estimateTokens, limitLength, readAnswer, THINKING_TOKENS } from '../answer.ts'
 import { readKey } from '../api-key.ts'
 import { parseArguments } from '../arguments.ts'
 import { ModelError } from '../failures.ts'
-import type { SilenceLimits, Watch } from '../local-health.ts'
+import type { AnswerWatch, SilenceLimits } from '../local-health.ts'
 import {
   argumentsOf,
   notEmpty,
@@ -20,10 +20,17 @@ import {
   validName,
   withCurrentData,
 } from '../text.ts'
-import type { LlmRequest, Message, ModelProvider, Prompt, RawPart, Stop } from '../types.ts'
+import type {
+  LlmRequest,
+  ModelMessage,
+  ModelProvider,
+  ModelStopReason,
+  Prompt,
+  RawPart,
+} from '../types.ts'
 import type { CloudOptions, CloudProvider } from './cloud.ts'
 
-export type ClaudeOptions = CloudOptions & { patience?: SilenceLimits }
+export type ClaudeProviderOptions = CloudOptions & { patience?: SilenceLimits }
 
 const LIMITS: SilenceLimits = { firstMs: seconds(120), pauseMs: seconds(60) }
 /** Disables the time-out of the SDK; ours uses a clock that tests can control. */
@@ -32,7 +39,12 @@ const NO_TIMEOUT_MS = 24 * 3_600_000
 /** Answers with thoughts that can still be sent back. Each belongs to a running turn. */
 const MAX_KEPT_ANSWERS = 50
 
-export const createClaude = ({ clock, config, facts, patience }: ClaudeOptions): ModelProvider => {
+export const createClaude = ({
+  clock,
+  config,
+  facts,
+  patience,
+}: ClaudeProviderOptions): ModelProvider => {
   /**
    * Answers with thoughts and tool calls, by the digest of what preceded them and their first call. The API
    * takes them back only unchanged, and behind the same system prompt, tools and messages
@@ -61,7 +73,7 @@ export const createClaude = ({ clock, config, facts, patience }: ClaudeOptions):
     request: LlmRequest,
     model: string,
     key: string,
-    watch: Watch,
+    watch: AnswerWatch,
   ): AsyncGenerator<RawPart> {
     const { window, thinking } = facts(model)
     const prompt = { ...request, ...request.fit?.({ provider: 'claude', model, window }) }
@@ -118,7 +130,7 @@ export const claude: CloudProvider = {
   create: createClaude,
 }
 
-const NO_USAGE: Usage = { in: 0, out: 0, cacheRead: 0, cacheWrite: 0, exact: false }
+const NO_USAGE: TokenUsage = { in: 0, out: 0, cacheRead: 0, cacheWrite: 0, exact: false }
 
 type KeptAnswers = Map<string, Anthropic.ContentBlockParam[]>
 type Keep = (firstCall: string, content: Anthropic.ContentBlockParam[]) => void
@@ -128,13 +140,13 @@ type Open = { id: string; name: string; raw: string }
 async function* partsOf(
   events: Events,
   { tools }: Prompt,
-  watch: Watch,
+  watch: AnswerWatch,
   keep: Keep,
 ): AsyncGenerator<RawPart> {
   const calls = new Map<number, Open>()
   const blocks = new Map<number, Anthropic.ContentBlockParam>()
   let usage = NO_USAGE
-  let stop: Stop | undefined
+  let stop: ModelStopReason | undefined
   for await (const event of events) {
     watch.onActivity(event.type === 'message_start' ? 'answered' : undefined)
     if (event.type === 'message_start') {
@@ -193,9 +205,9 @@ const addToBlock = (
 
 /** The figures are totals, so the last event that has one counts. */
 const usageOf = (
-  before: Usage,
+  before: TokenUsage,
   reported: Partial<Record<keyof Anthropic.MessageDeltaUsage, unknown>> | undefined,
-): Usage => {
+): TokenUsage => {
   const figure = (name: keyof Anthropic.MessageDeltaUsage, known: number) => {
     const value = reported?.[name]
     return typeof value === 'number' && value >= 0 ? value : known
@@ -209,7 +221,7 @@ const usageOf = (
   }
 }
 
-const stopOf = (reason: Anthropic.StopReason | null): Stop => {
+const stopOf = (reason: Anthropic.StopReason | null): ModelStopReason => {
   if (reason === 'tool_use') return 'tools'
   if (reason === 'refusal') return 'declined'
   if (reason === 'pause_turn') return 'paused'
@@ -261,7 +273,7 @@ const bodyOf = (
   return { body, prefix: digest.digest('hex'), used }
 }
 
-const messageOf = (message: Message): Anthropic.MessageParam => {
+const messageOf = (message: ModelMessage): Anthropic.MessageParam => {
   if (message.role === 'user')
     return { role: 'user', content: [{ type: 'text', text: notEmpty(message.text) }] }
   if (message.role === 'results')

@@ -7,14 +7,14 @@ import { readKey } from '../api-key.ts'
 import { createCompletions, openClient } from '../completions/client.ts'
 import { ModelError } from '../failures.ts'
 import { createFetchWithoutTimeout } from '../fetch-without-timeout.ts'
-import type { Facts } from '../prices.ts'
+import type { ModelFacts } from '../prices.ts'
 import type { ModelProvider } from '../types.ts'
 import { askResponses } from './responses.ts'
 
 export type CloudOptions = {
   clock: Clock
   config: { apiKey?: ApiKey | undefined; baseUrl: string }
-  facts(model: string): Pick<Facts, 'window' | 'thinking'>
+  facts(model: string): Pick<ModelFacts, 'window' | 'thinking'>
 }
 
 export type CloudProvider = {
@@ -25,7 +25,7 @@ export type CloudProvider = {
   /** The context window in tokens that is assumed if none is known. */
   window: number
   /** What its cache costs at its own address, as factors of the input price. */
-  cacheFactors?(model: string): Pick<Facts, 'cacheRead' | 'cacheWrite'>
+  cacheFactors?(model: string): Pick<ModelFacts, 'cacheRead' | 'cacheWrite'>
   create(options: CloudOptions): ModelProvider
 }
 

@@ -1,6 +1,6 @@
 /** Finds out which model a local server offers, and the context window that it really serves. */
 
-export type Offer = {
+export type LocalModelOffer = {
   model?: string | undefined
   /** Context window in tokens. */
   window?: number | undefined
@@ -18,7 +18,10 @@ type Fields = Record<string, unknown>
 const NOT_FOR_CHAT = /embed|rerank|minilm|whisper|paraphrase|\b(bge|gte|e5|tts)\b/i
 
 /** `wanted`: the configured model, if there is one. */
-export const readOffer = async (page: ReadPage, wanted: string | undefined): Promise<Offer> => {
+export const readOffer = async (
+  page: ReadPage,
+  wanted: string | undefined,
+): Promise<LocalModelOffer> => {
   const props = object(await page('/props'))
   const isLlama = props.default_generation_settings !== undefined
   const window = tokensOr(object(props.default_generation_settings).n_ctx)

@@ -7,10 +7,10 @@ import type { ApiKey } from '../../../base/config/model-settings.ts'
 import { readKey } from '../api-key.ts'
 import { failureOf, ModelError } from '../failures.ts'
 import type { Fetch } from '../fetch-without-timeout.ts'
-import { createWatch, type Watch } from '../local-health.ts'
-import { type Offer, readOffer } from './local-models.ts'
+import { type AnswerWatch, createWatch } from '../local-health.ts'
+import { type LocalModelOffer, readOffer } from './local-models.ts'
 
-export type ServerState = Offer & {
+export type ServerState = LocalModelOffer & {
   /** Undefined if it was never checked. */
   condition?: 'ready' | 'loading' | 'away' | undefined
   /** Time of the check, in milliseconds since 1970. */
@@ -27,7 +27,7 @@ export type LocalServer = {
    * Resolves when the model is loaded. Calls `onLoading` once if that takes longer. Throws
    * `ModelError` if the server is unavailable or the time limit is reached.
    */
-  ready(watch: Watch, onLoading: () => void): Promise<void>
+  ready(watch: AnswerWatch, onLoading: () => void): Promise<void>
   /** Updates the state after an answer or an error. */
   update(condition: ServerState['condition']): void
 }

@@ -12,7 +12,7 @@ import { createCompletions } from '../completions/client.ts'
 import type { Habits } from '../completions/thoughts.ts'
 import { ModelError } from '../failures.ts'
 import { createFetchWithoutTimeout } from '../fetch-without-timeout.ts'
-import type { Watch } from '../local-health.ts'
+import type { AnswerWatch } from '../local-health.ts'
 import type { LlmRequest, ModelChoice, ModelProvider, RawPart } from '../types.ts'
 import { createLocalServer, type LocalServer, type ServerState } from './local-server.ts'
 
@@ -49,7 +49,7 @@ export const createLocal = ({ clock, config }: { clock: Clock; config: LocalConf
   async function* sendWithRoom(
     prompt: LlmRequest,
     key: string,
-    watch: Watch,
+    watch: AnswerWatch,
   ): AsyncGenerator<RawPart> {
     const hasRoom = habits.thinks
     const maxTokens = prompt.maxTokens + (hasRoom ? THINKING_TOKENS : 0)
@@ -66,7 +66,11 @@ export const createLocal = ({ clock, config }: { clock: Clock; config: LocalConf
     }
   }
 
-  async function* ask(request: LlmRequest, key: string, watch: Watch): AsyncGenerator<RawPart> {
+  async function* ask(
+    request: LlmRequest,
+    key: string,
+    watch: AnswerWatch,
+  ): AsyncGenerator<RawPart> {
     yield* waitUntilLoaded(server, watch)
     if (watch.abortReason()) return
     if (!config.model && server.state().models?.length === 0)
@@ -122,7 +126,7 @@ export const createLocal = ({ clock, config }: { clock: Clock; config: LocalConf
 }
 
 /** Waits until the model is loaded, and reports once that it is loading. */
-async function* waitUntilLoaded(server: LocalServer, watch: Watch): AsyncGenerator<RawPart> {
+async function* waitUntilLoaded(server: LocalServer, watch: AnswerWatch): AsyncGenerator<RawPart> {
   let reportLoading = () => {}
   const loading = new Promise<boolean>((resolve) => {
     reportLoading = () => resolve(true)

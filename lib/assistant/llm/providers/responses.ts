@@ -1,9 +1,9 @@
 /** Asks a model through OpenAI's Responses API, the only way in which its current models take tools. */
 import type OpenAI from 'openai'
-import type { Usage } from '../../../base/model-usage.ts'
+import type { TokenUsage } from '../../../base/model-usage.ts'
 import { estimateTokens, limitLength, THINKING_TOKENS } from '../answer.ts'
 import { parseArguments } from '../arguments.ts'
-import type { Watch } from '../local-health.ts'
+import type { AnswerWatch } from '../local-health.ts'
 import {
   argumentsOf,
   notEmpty,
@@ -12,20 +12,20 @@ import {
   validName,
   withCurrentData,
 } from '../text.ts'
-import type { Message, Prompt, RawPart, Stop } from '../types.ts'
+import type { ModelMessage, ModelStopReason, Prompt, RawPart } from '../types.ts'
 
 type Item = OpenAI.Responses.ResponseInputItem
 type Question = {
   prompt: Prompt
   model: string
   maxTokens: number
-  watch: Watch
+  watch: AnswerWatch
   /** The models that have labelled a message with its phase. Only they get phases back. */
   withPhases: Set<string>
 }
 
 /** A call goes back without the id of its item, because the API would then ask for the reasoning before it. */
-const toItems = (message: Message, hasPhases: boolean): Item[] => {
+const toItems = (message: ModelMessage, hasPhases: boolean): Item[] => {
   if (message.role === 'user') return [{ role: 'user', content: notEmpty(message.text) }]
   if (message.role === 'results')
     return message.results.map(({ id, text, failed }) => ({
@@ -73,7 +73,7 @@ const buildBody = ({
   })),
 })
 
-const toUsage = (reported: OpenAI.Responses.ResponseUsage): Usage => {
+const toUsage = (reported: OpenAI.Responses.ResponseUsage): TokenUsage => {
   const cacheRead = reported.input_tokens_details?.cached_tokens ?? 0
   const cacheWrite = reported.input_tokens_details?.cache_write_tokens ?? 0
   return {
@@ -97,7 +97,7 @@ export async function* askResponses(
     type: 'usage',
     usage: { in: estimateTokens(prompt), out: 0, cacheRead: 0, cacheWrite: 0, exact: false },
   }
-  let stop: Stop = 'end'
+  let stop: ModelStopReason = 'end'
   for await (const event of events) {
     if (event.type.endsWith('.delta')) watch.onActivity()
     if (event.type === 'response.output_text.delta') yield { type: 'text', text: event.delta }

@@ -1,6 +1,6 @@
 /** Gives old incidents and their timelines the fields that earlier releases kept only in sentences. */
 import type { Db } from '../db.ts'
-import { type Fields, rewriteJson } from './rewrite-json.ts'
+import { rewriteJson, type StoredFields } from './rewrite-json.ts'
 
 export const rewriteOldIncidents = (db: Db): void => {
   addWords(db)
@@ -73,7 +73,7 @@ const withKey = (stored: Line, says: string): Line => {
 }
 
 /** An outage said "is down", and then its diagnosis or the results of its checks. */
-const wordsOfOutage = (says: string): Fields => {
+const wordsOfOutage = (says: string): StoredFields => {
   const [, state = says, mark, rest] = /^(.*?)([.:]) (.*)$/s.exec(says) ?? []
   const why = rest ? [mark === ':' ? `The check reports: ${rest}` : rest] : []
   return {
@@ -111,13 +111,13 @@ const addTimelineFacts = (db: Db): void => {
     ])
 }
 
-const actionOf = (text: string): Fields => {
+const actionOf = (text: string): StoredFields => {
   const [, name = text, outcome = 'running'] =
     /^(.+): (begun|done|warnings|failed|stopped|unknown)$/.exec(text) ?? []
   return { name, outcome }
 }
 
-const causeOf = (endedBy: string): Fields => {
+const causeOf = (endedBy: string): StoredFields => {
   if (endedBy === 'by itself') return { is: 'itself' }
   const into = /^merged into incident #(\d+)/.exec(endedBy)?.[1]
   if (into) return { is: 'merged', into: Number(into) }
@@ -126,9 +126,9 @@ const causeOf = (endedBy: string): Fields => {
 }
 
 /** Release 0.5.0 named the guest of a suspect or of a need by its VMID. */
-const addMachineKeys = ({ suspects, errorIn, failedNeed, doubtfulNeed }: Fields): void => {
+const addMachineKeys = ({ suspects, errorIn, failedNeed, doubtfulNeed }: StoredFields): void => {
   for (const one of [suspects, errorIn, failedNeed, doubtfulNeed].flat() as (
-    | Fields
+    | StoredFields
     | undefined
   )[]) {
     if (one?.vmid === undefined) continue
@@ -137,7 +137,7 @@ const addMachineKeys = ({ suspects, errorIn, failedNeed, doubtfulNeed }: Fields)
   }
 }
 
-const addPhrases = (cause: Fields): void => {
+const addPhrases = (cause: StoredFields): void => {
   if (cause.is === 'action' && !cause.phrase && Array.isArray(cause.actions))
     cause.phrases ??= cause.actions.map(phraseOf)
 }

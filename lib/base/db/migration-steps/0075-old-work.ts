@@ -1,6 +1,6 @@
 /** Gives old actions, jobs and limits the fields and the names that they have today. */
 import type { Db } from '../db.ts'
-import { type Fields, rewriteJson } from './rewrite-json.ts'
+import { rewriteJson, type StoredFields } from './rewrite-json.ts'
 
 export const rewriteOldWork = (db: Db): void => {
   addFacts(db, 'actions', factsOfAction)
@@ -27,7 +27,7 @@ export const rewriteOldWork = (db: Db): void => {
 type Row = { id: number; text: string; state: string; kind?: string; left_behind?: string | null }
 
 /** Up to schema 52, these facts were stored only in sentences. */
-const addFacts = (db: Db, table: string, factsOf: (row: Row) => Fields): void => {
+const addFacts = (db: Db, table: string, factsOf: (row: Row) => StoredFields): void => {
   const rows = db.all<Row>(`select * from ${table} where facts is null and state != 'running'`)
   for (const row of rows) {
     const facts = JSON.stringify(factsOf({ ...row, text: row.text ?? '' }))
@@ -35,14 +35,14 @@ const addFacts = (db: Db, table: string, factsOf: (row: Row) => Fields): void =>
   }
 }
 
-const factsOfAction = ({ text }: Row): Fields => {
+const factsOfAction = ({ text }: Row): StoredFields => {
   const job = / See \/jobs\/(\d+)\.$/.exec(text)?.[1]
   if (job) return { job: Number(job) }
   const doubt = text.split(': The task succeeded, but: ')[1]
   return doubt ? { seen: doubt, isInDoubt: true } : { seen: /^[\w -]+ done: (.*)/s.exec(text)?.[1] }
 }
 
-const factsOfJob = ({ kind, state, text, left_behind }: Row): Fields => {
+const factsOfJob = ({ kind, state, text, left_behind }: Row): StoredFields => {
   if (text.startsWith('Jarvis was restored from a backup')) return { code: 'restored' }
   if (text.endsWith('The problem persists.')) return { code: 'persists' }
   // A restore test without a result offered to be repeated.

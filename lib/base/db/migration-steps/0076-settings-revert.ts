@@ -1,7 +1,7 @@
 /** Turns each stored call of `guest_revert_change`, and each override of it, into one of `change_revert`. */
 import { createHash } from 'node:crypto'
 import type { Db } from '../db.ts'
-import { type Fields, rewriteJson } from './rewrite-json.ts'
+import { rewriteJson, type StoredFields } from './rewrite-json.ts'
 
 const FORMER = 'guest_revert_change'
 const TODAY = 'change_revert'
@@ -25,11 +25,11 @@ export const renameSettingsRevert = (db: Db): void => {
     rewriteJson(db, column, FORMER, (call) => {
       if (call.tool !== FORMER) return
       call.tool = TODAY
-      if (call.args) call.args = argsOf(call.args as Fields)
+      if (call.args) call.args = argsOf(call.args as StoredFields)
     })
   // An announcement holds each call as a pair.
   rewriteJson(db, ['announced_repairs', 'change'], FORMER, (pair) => {
-    if (pair[0] === FORMER) Object.assign(pair, [TODAY, argsOf(pair[1] as Fields)])
+    if (pair[0] === FORMER) Object.assign(pair, [TODAY, argsOf(pair[1] as StoredFields)])
   })
   renameApprovals(db)
   for (const { id, args } of listCalls(db, 'actions'))
@@ -42,7 +42,7 @@ export const renameSettingsRevert = (db: Db): void => {
 }
 
 /** The order of the arguments stays, because an announcement is compared as text. */
-const argsOf = (args: Fields): Fields =>
+const argsOf = (args: StoredFields): StoredFields =>
   Object.fromEntries(
     Object.entries(args).map(([name, value]) =>
       name === 'change' ? ['changes', [value]] : [name, value],

@@ -1,14 +1,14 @@
 /** Rewrites the JSON that a column holds. Migrations depend on it, so it must not change what it does. */
 import type { Db } from '../db.ts'
 
-export type Fields = Record<string, unknown>
+export type StoredFields = Record<string, unknown>
 
 /** Calls `change` for each object in the values that contain `sign`, and stores those that it has changed. */
 export const rewriteJson = (
   db: Db,
   [table, column]: readonly [table: string, column: string],
   sign: string,
-  change: (object: Fields) => void,
+  change: (object: StoredFields) => void,
 ): void => {
   const key = db.first<{ name: string }>('select name from pragma_table_info(?) where pk', [
     table,
@@ -18,7 +18,7 @@ export const rewriteJson = (
     [sign],
   )
   const visit = (_key: string, value: unknown): unknown => {
-    if (typeof value === 'object' && value !== null) change(value as Fields)
+    if (typeof value === 'object' && value !== null) change(value as StoredFields)
     return value
   }
   for (const { id, json } of rows) {

@@ -2,7 +2,7 @@
 import { maskLines } from '../../../base/mask/file.ts'
 import { disarmed } from '../../../base/sanitize.ts'
 import type { PartReading, RawLine } from './parse.ts'
-import type { Gap, Level, LogEntry } from './types.ts'
+import type { AppLogEntry, AppLogLevel, Gap } from './types.ts'
 
 const SHOWN_LENGTH = 1000
 /** The mask sees this much of the earlier readings again. A private key of 8192 bits has 6,400 characters. */
@@ -14,7 +14,11 @@ const NAMED_LEVEL =
 const FAILURE = /^Traceback |\b\w*(?:Error|Exception):|\b[Ff]ailed (?:to|with)\b/
 const HEAD_LENGTH = 120
 
-const judgeLevel = (text: string, priority: number | undefined, before: Level): Level => {
+const judgeLevel = (
+  text: string,
+  priority: number | undefined,
+  before: AppLogLevel,
+): AppLogLevel => {
   // The frames of a stack trace belong to the line above them.
   if (/^\s/.test(text) && before !== 'info') return before
   if (priority !== undefined && priority <= 3) return 'error'
@@ -42,7 +46,7 @@ const findLostHeader = (text: string): string[] => {
   return edge === 'END' ? [`-----BEGIN ${kind}-----`] : []
 }
 
-export const describeGap = (at: number, part: string | undefined, gap: Gap): LogEntry => {
+export const describeGap = (at: number, part: string | undefined, gap: Gap): AppLogEntry => {
   const number = `${gap.isAtLeast ? 'At least ' : ''}${gap.lines.toLocaleString('en')}`
   const counted = gap.lines === 1 ? `${number} line was` : `${number} lines were`
   const text = gap.lines > 0 ? `${counted} left out.` : 'Some lines may be missing here.'
@@ -50,12 +54,12 @@ export const describeGap = (at: number, part: string | undefined, gap: Gap): Log
 }
 
 /** `until` is the end of the reading in ms, for a gap without lines. */
-export type EntryMaker = (reading: PartReading, until: number) => LogEntry[]
+export type EntryMaker = (reading: PartReading, until: number) => AppLogEntry[]
 
 /** `maskKnown` hides the passwords that stand in the files of the machine. */
 export const createEntryMaker = (part: string, maskKnown: (line: string) => string): EntryMaker => {
   let context = ''
-  let level: Level = 'info'
+  let level: AppLogLevel = 'info'
 
   return ({ lines: raw, gap }, until) => {
     const lines = raw.flatMap(splitLines)
@@ -66,7 +70,7 @@ export const createEntryMaker = (part: string, maskKnown: (line: string) => stri
     const text = [...before, fresh].join('\n')
     const masked = maskLines(undefined, text).slice(-lines.length)
     context = detach(text.slice(-CONTEXT_LENGTH))
-    const entries = lines.map(({ at, priority }, index): LogEntry => {
+    const entries = lines.map(({ at, priority }, index): AppLogEntry => {
       const shown = shorten(maskKnown(masked[index]!))
       level = judgeLevel(shown, priority, level)
       return { at, part, level, text: shown }

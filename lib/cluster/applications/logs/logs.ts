@@ -10,7 +10,7 @@ import { refIn } from '../../../base/sites.ts'
 import { paths } from '../../../base/urls.ts'
 import { isOfProxmox } from '../../inside/node-units.ts'
 import { OBSTACLES } from '../../inside/obstacles.ts'
-import type { Owner } from '../../inside/types.ts'
+import type { ServiceOwner } from '../../inside/types.ts'
 import { type Machine, nodeMachine, runOn } from '../../machine.ts'
 import { sshOfSite } from '../../sites/site-ssh.ts'
 import type { Site, Sites } from '../../sites/types.ts'
@@ -59,7 +59,7 @@ type Watch = {
 }
 
 /** The units of Proxmox have tools of their own, as in `requireApplication`. */
-const listParts = ({ services }: JudgedApplication, { kind }: Machine): Owner[] =>
+const listParts = ({ services }: JudgedApplication, { kind }: Machine): ServiceOwner[] =>
   services
     .filter((one) => kind !== 'node' || one.kind !== 'unit' || !isOfProxmox(one.name))
     .slice(0, MOST_PARTS)

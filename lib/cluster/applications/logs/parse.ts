@@ -9,7 +9,7 @@ export type RawLine = { at: number; priority: number | undefined; text: string }
 export type PartReading = { lines: RawLine[]; gap: Gap | undefined; isUnread: boolean }
 
 /** The parts are in the order of the call. `until` is in seconds since 1970. */
-export type Reading = { until: number; parts: PartReading[] }
+export type LogReading = { until: number; parts: PartReading[] }
 
 const JOURNAL_ROW = /^journal (\d{16}) ([0-7]) (.*)$/s
 const DOCKER_ROW = /^docker (\d{4}-\d\d-\d\dT[\d:]{8})(\.\d+)?(Z|[+-][\d:]{5}) ?(.*)$/s
@@ -54,7 +54,7 @@ const parsePart = (text: string): PartReading => {
 }
 
 /** Returns undefined if the output is not complete. */
-export const parseReading = (output: string): Reading | undefined => {
+export const parseReading = (output: string): LogReading | undefined => {
   const [head = '', ...parts] = output.split(/\npart(?=\n)/)
   const until = /^until (\d{1,11})(?:\n|$)/.exec(head)?.[1]
   if (!until || !output.endsWith('\nend\n')) return undefined

@@ -3,7 +3,7 @@
  * VM cannot stream, and systemd 257 gives all lines of a burst one time, so the cursor is the second at which a reading ends.
  */
 import { HAS_DOCKERD, LIMIT } from '../../inside/script.ts'
-import type { Owner } from '../../inside/types.ts'
+import type { ServiceOwner } from '../../inside/types.ts'
 import { guestScript, type ScriptCall } from '../../machine.ts'
 
 export const MOST_PARTS = 24
@@ -84,7 +84,10 @@ echo end`,
 )
 
 /** `since` is the `until` of the last reading, in seconds since 1970. */
-export const buildReading = (parts: readonly Owner[], since: number | undefined): ScriptCall => ({
+export const buildReading = (
+  parts: readonly ServiceOwner[],
+  since: number | undefined,
+): ScriptCall => ({
   script: READ,
   args: [String(since ?? 'start'), ...parts.map(({ kind, name }) => `${kind}:${name}`)],
   timeoutMs: 20_000,

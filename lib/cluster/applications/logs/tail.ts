@@ -1,9 +1,9 @@
 /** The newest entries of one application, which all its viewers share. */
 import { randomBytes } from 'node:crypto'
-import type { Owner } from '../../inside/types.ts'
+import type { ServiceOwner } from '../../inside/types.ts'
 import { createEntryMaker, describeGap, type EntryMaker } from './entries.ts'
-import type { Reading } from './parse.ts'
-import type { LogEntry, LogExcerpt, LogFilter } from './types.ts'
+import type { LogReading } from './parse.ts'
+import type { AppLogEntry, LogExcerpt, LogFilter } from './types.ts'
 
 const MOST_KEPT = 2000
 /** A follower gets more, so that the flood of one part does not push out the lines of the others. */
@@ -12,21 +12,21 @@ const MOST_SENT = { first: 500, further: 1000 }
 export type Tail = {
   /** The second with which the next reading begins. It is undefined before the first one. */
   since(): number | undefined
-  add(parts: readonly Owner[], reading: Reading): void
+  add(parts: readonly ServiceOwner[], reading: LogReading): void
   select(filter: LogFilter): LogExcerpt
 }
 
-const countLines = (entries: readonly LogEntry[]): number =>
+const countLines = (entries: readonly AppLogEntry[]): number =>
   entries.reduce((sum, { gap }) => sum + (gap?.lines ?? 1), 0)
 
 /** A gap may hide what is searched for, so it passes every filter. */
-const matches = ({ part = '', text, level, gap }: LogEntry, filter: LogFilter): boolean => {
+const matches = ({ part = '', text, level, gap }: AppLogEntry, filter: LogFilter): boolean => {
   if (gap) return true
   if (filter.errorsOnly && level !== 'error') return false
   return !filter.search || `${part} ${text}`.toLowerCase().includes(filter.search.toLowerCase())
 }
 
-const explainUnread = ({ kind, name }: Owner): string =>
+const explainUnread = ({ kind, name }: ServiceOwner): string =>
   kind === 'unit'
     ? `The log of ${name} cannot be read, because its machine has no journal.`
     : `Docker has sent no log of ${name}.`
@@ -35,10 +35,10 @@ export const createTail = (maskKnown: (line: string) => string): Tail => {
   /** A cursor of an earlier tail counts other entries. */
   const id = randomBytes(4).toString('hex')
   const makers = new Map<string, EntryMaker>()
-  let entries: LogEntry[] = []
+  let entries: AppLogEntry[] = []
   let total = 0
   let since: number | undefined
-  let unread: Owner[] = []
+  let unread: ServiceOwner[] = []
 
   const add: Tail['add'] = (parts, reading) => {
     const fresh = parts.flatMap(({ kind, name }, index) => {

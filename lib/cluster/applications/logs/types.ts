@@ -1,16 +1,16 @@
 export const LEVELS = ['error', 'warning', 'info'] as const
-export type Level = (typeof LEVELS)[number]
+export type AppLogLevel = (typeof LEVELS)[number]
 
 /** `isAtLeast`: more lines may be missing than were counted. */
 export type Gap = { lines: number; isAtLeast: boolean }
 
 /** One masked line, or with `gap` the sentence that stands for the lines that were left out. */
-export type LogEntry = {
+export type AppLogEntry = {
   /** By the clock of its machine, in ms since 1970. */
   at: number
   /** The name of its unit or container. A gap that concerns all parts has none. */
   part: string | undefined
-  level: Level
+  level: AppLogLevel
   text: string
   gap?: Gap | undefined
 }
@@ -24,7 +24,7 @@ export type LogFilter = {
 
 export type LogExcerpt = {
   /** The oldest comes first. */
-  entries: readonly LogEntry[]
+  entries: readonly AppLogEntry[]
   next: string
   /** The entries follow those of `after`. Otherwise they replace what the reader has. */
   continues: boolean

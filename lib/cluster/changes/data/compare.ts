@@ -3,7 +3,7 @@ import { dirname } from 'node:path'
 import { isBelow } from '../../../base/sanitize.ts'
 import { isCodeName, isShippedFolder } from '../programs/listing.ts'
 import { SUMMED_BYTES } from './scripts.ts'
-import type { DataFile, DataRecord, Listing, Loss } from './types.ts'
+import type { DataFile, DataListing, DataRecord, Loss } from './types.ts'
 
 /** An update that writes this many files of a program brings a whole release, with its icons and texts. */
 export const BURST = 10
@@ -18,9 +18,9 @@ const EMPTY_BYTES = 32
 const OF_A_RUN = /\.(?:pid|lock)$|-(?:wal|shm|journal)$/
 const LOG = /\.log(?:\.[\w-]+){0,2}$/
 
-export type Update = {
+export type DataUpdate = {
   record: Pick<DataRecord, 'now' | 'files' | 'shares' | 'lacksShares'>
-  present: Listing
+  present: DataListing
   /** The former version still worked at this time. */
   earliest: number
   /** When its code was replaced, which may be before the former version ended. */
@@ -52,7 +52,11 @@ const listCounting = (
 }
 
 /** An inode is used again, so without a birth time the time of the last write must match too. */
-const findRenamed = ({ identity, bornAt, writtenAt }: DataFile, path: string, { files }: Listing) =>
+const findRenamed = (
+  { identity, bornAt, writtenAt }: DataFile,
+  path: string,
+  { files }: DataListing,
+) =>
   Object.keys(files).find(
     (other) =>
       other !== path &&
@@ -61,20 +65,20 @@ const findRenamed = ({ identity, bornAt, writtenAt }: DataFile, path: string, { 
   )
 
 /** The time at which the nearest folder above a missing file last lost or got an entry. */
-const findRemoval = (path: string, { folders, now }: Listing): number => {
+const findRemoval = (path: string, { folders, now }: DataListing): number => {
   for (let folder = dirname(path); folder !== '/'; folder = dirname(folder))
     if (folders[folder] !== undefined) return folders[folder]!
   return now
 }
 
 /** A database in WAL mode is written without a change of its own file. */
-const findLastWrite = (path: string, { files }: Listing): number => {
+const findLastWrite = (path: string, { files }: DataListing): number => {
   const log = files[`${path}-wal`]
   return Math.max(files[path]!.writtenAt, files[path]!.bornAt, log?.bytes ? log.writtenAt : 0)
 }
 
 /** What the former version writes while it is being stopped is its own work. */
-const dateUpdate = ({ present, earliest, installedAt }: Update) => {
+const dateUpdate = ({ present, earliest, installedAt }: DataUpdate) => {
   const { endedAt = present.restartedAt, stoppingAt = endedAt } = present
   const began = Math.min(endedAt ?? installedAt ?? earliest, installedAt ?? Infinity)
   const isOfUpdate = (at: number): boolean =>
@@ -83,7 +87,7 @@ const dateUpdate = ({ present, earliest, installedAt }: Update) => {
 }
 
 /** Outside the folder of a program, everything is data. Inside it, that depends on who has written the file. */
-const findData = (update: Update, began: number): ((path: string) => boolean) => {
+const findData = (update: DataUpdate, began: number): ((path: string) => boolean) => {
   const { record, present, program, own, returning } = update
   const findPlace = (path: string) => program.find((place) => isBelow(path, place))
   const { restartedAt = Infinity } = present
@@ -116,7 +120,7 @@ const findData = (update: Update, began: number): ((path: string) => boolean) =>
 }
 
 const findMoved = (
-  update: Update,
+  update: DataUpdate,
   isData: (path: string) => boolean,
   began: number,
 ): string | undefined => {
@@ -156,7 +160,7 @@ const findMoved = (
 }
 
 /** The `sum` of `is` covers as many bytes as `was` had. */
-const isConverted = (was: DataFile, is: DataFile, path: string, update: Update): boolean => {
+const isConverted = (was: DataFile, is: DataFile, path: string, update: DataUpdate): boolean => {
   const [before, after] = [was.content, is.content]
   // A file that was not read in time may have been converted.
   if (!before || !after) return !update.hasWorked || before !== undefined
@@ -175,7 +179,7 @@ const isConverted = (was: DataFile, is: DataFile, path: string, update: Update):
 }
 
 /** Lists the files whose content decides, with the number of bytes that each had. */
-export const listRewritten = (update: Update): [path: string, bytes: number][] => {
+export const listRewritten = (update: DataUpdate): [path: string, bytes: number][] => {
   const { record, present } = update
   const { began, isOfUpdate } = dateUpdate(update)
   return listCounting(record.files, findData(update, began))
@@ -184,7 +188,7 @@ export const listRewritten = (update: Update): [path: string, bytes: number][] =
 }
 
 /** The files of `listRewritten` need their `content`. */
-export const findLoss = (update: Update): Loss | undefined => {
+export const findLoss = (update: DataUpdate): Loss | undefined => {
   const { record, present, hasWorked } = update
   const { began, isOfUpdate } = dateUpdate(update)
   const isData = findData(update, began)
@@ -209,7 +213,7 @@ export const findLoss = (update: Update): Loss | undefined => {
 }
 
 /** Other machines write to a share at any time, so a loss there is the update's only if the file, its folder or a new file of data dates from its first start, or the file has a new schema. */
-export const hasTraceOfUpdate = (update: Update, place: string, lost: string): boolean => {
+export const hasTraceOfUpdate = (update: DataUpdate, place: string, lost: string): boolean => {
   const { record, present } = update
   const { began } = dateUpdate(update)
   const isOfStart = (at: number): boolean =>
@@ -235,11 +239,14 @@ const isEmptied = (was: DataFile, is: DataFile): boolean => {
 }
 
 /** Lists the files that have shrunk since `record`, which need their `content` for `findEmptied`. */
-export const listShrunk = ({ files }: Pick<Listing, 'files'>, present: Listing): string[] =>
+export const listShrunk = ({ files }: Pick<DataListing, 'files'>, present: DataListing): string[] =>
   Object.keys(files).filter((path) => (present.files[path]?.bytes ?? Infinity) < files[path]!.bytes)
 
 /** `before` has the data as the former version has found it, and `present` has the data after its start. */
-export const findEmptied = (before: Pick<Listing, 'files'>, present: Listing): Loss | undefined => {
+export const findEmptied = (
+  before: Pick<DataListing, 'files'>,
+  present: DataListing,
+): Loss | undefined => {
   const paths = listCounting(before.files, () => true).filter((path) => !LOG.test(path))
   const series = new Set(Object.keys(present.files).map(toSeries))
   const lost = paths.filter((path) => {
@@ -253,7 +260,7 @@ export const findEmptied = (before: Pick<Listing, 'files'>, present: Listing): L
 }
 
 /** Returns the files of a listing that are data, and so are worth comparing after a start. */
-export const pickData = (update: Update): Record<string, DataFile> => {
+export const pickData = (update: DataUpdate): Record<string, DataFile> => {
   const { record, present } = update
   const isData = findData(update, dateUpdate(update).began)
   return Object.fromEntries(

@@ -6,17 +6,17 @@ import { harmless } from '../../../base/sanitize.ts'
 import { type Machine, machineKey } from '../../machine.ts'
 import { isWorking } from '../services/surveyor.ts'
 import type { ServiceState } from '../services/types.ts'
-import type { Span } from '../types.ts'
-import { findEmptied, listRewritten, listShrunk, pickData, type Update } from './compare.ts'
-import { fillShares, listData, type Reach, readContents } from './listing.ts'
+import type { TimeSpan } from '../types.ts'
+import { type DataUpdate, findEmptied, listRewritten, listShrunk, pickData } from './compare.ts'
+import { fillShares, listData, type MachineAccess, readContents } from './listing.ts'
 import { hasDataOutside, placeLoss } from './outside.ts'
-import { inspectTables, listServers, type Site, type Updated } from './tables/inspect.ts'
-import { isBeside, type Unread } from './tables/users.ts'
-import type { DataRecord, Listing, Loss } from './types.ts'
+import { type DatabaseSite, inspectTables, listServers, type Updated } from './tables/inspect.ts'
+import { isBeside, type UnreadServer } from './tables/users.ts'
+import type { DataListing, DataRecord, Loss } from './types.ts'
 
 /** The span is that of the update (ms). */
-export type GoingBack = Span &
-  Partial<Pick<Update, 'own' | 'returning'>> & {
+export type DataRollback = TimeSpan &
+  Partial<Pick<DataUpdate, 'own' | 'returning'>> & {
     services: readonly string[]
     /** These services are known to fail, although a look may catch one between its crashes. */
     failing?: readonly string[]
@@ -25,7 +25,7 @@ export type GoingBack = Span &
 /** The data of each service, as a former version is about to find it. */
 export type FoundData = Record<string, Pick<DataRecord, 'now' | 'places' | 'shares' | 'files'>>
 
-export type Inspected = {
+export type InspectedData = {
   loss: Loss | undefined
   /** This data outside the machine may be lost, and nothing proves it either way. */
   doubtful?: string | undefined
@@ -34,13 +34,13 @@ export type Inspected = {
   found: FoundData
 }
 
-const listNames = (unread: readonly Unread[]): string[] => [
+const listNames = (unread: readonly UnreadServer[]): string[] => [
   ...new Set(unread.map(({ name }) => name)),
 ]
 
 const addContents = async (
-  reach: Reach,
-  { files }: Pick<Listing, 'files'>,
+  reach: MachineAccess,
+  { files }: Pick<DataListing, 'files'>,
   wanted: Parameters<typeof readContents>[1],
 ): Promise<void> => {
   for (const [path, content] of await readContents(reach, wanted))
@@ -48,7 +48,7 @@ const addContents = async (
 }
 
 /** An image replaces nothing while its former container runs. */
-const findInstallation = (service: ServiceState, { earliest }: Span): number | undefined => {
+const findInstallation = (service: ServiceState, { earliest }: TimeSpan): number | undefined => {
   if (service.kind === 'container') return undefined
   const times = [
     service.program?.changedAt,
@@ -61,16 +61,16 @@ const findInstallation = (service: ServiceState, { earliest }: Span): number | u
 const pickWorst = (losses: readonly (Loss | undefined)[]): Loss | undefined =>
   losses.find((loss) => loss?.elsewhere) ?? losses.find((loss) => loss !== undefined)
 
-const listRecords = (site: Site, machine: Machine, { name }: ServiceState): DataRecord[] =>
+const listRecords = (site: DatabaseSite, machine: Machine, { name }: ServiceState): DataRecord[] =>
   site.changes.versions.dataOf(machineKey(machine))[name] ?? []
 
 /** Lists the files of a service beside its last record from before the update. Throws `unreachable` if it cannot. */
 const readUpdate = async (
-  site: Site,
+  site: DatabaseSite,
   machine: Machine,
   service: ServiceState,
-  going: Omit<GoingBack, 'services'>,
-): Promise<Update & { isRecorded: boolean }> => {
+  going: Omit<DataRollback, 'services'>,
+): Promise<DataUpdate & { isRecorded: boolean }> => {
   const [key, reach] = [machineKey(machine), { ssh: site.ssh, machine }]
   const { lagMs = 0 } = site.changes.surveyOf(key) ?? {}
   const [records, inside] = [listRecords(site, machine, service), site.insideOf(key)]
@@ -84,7 +84,7 @@ const readUpdate = async (
     ({ at, loadedAt }) => at >= going.latest && loadedAt > record.loadedAt + seconds(5),
   )
   const works = !!inside && isWorking(service, inside) && !going.failing?.includes(service.name)
-  const update: Update = {
+  const update: DataUpdate = {
     record,
     present,
     earliest,
@@ -100,18 +100,18 @@ const readUpdate = async (
 
 /** With `readsAll`, `found` has the checksums for `findEmptyStart`. Throws `unreachable` if the data cannot be listed. */
 export const inspectData = async (
-  site: Site,
+  site: DatabaseSite,
   machine: Machine,
-  going: GoingBack,
+  going: DataRollback,
   { readsAll = false } = {},
-): Promise<Inspected> => {
+): Promise<InspectedData> => {
   const [key, reach] = [machineKey(machine), { ssh: site.ssh, machine }]
   const [{ services = [] } = {}, inside] = [site.changes.surveyOf(key), site.insideOf(key)]
   // No survey has a container that only prepares a start, and then ends.
   const isUnseen = (name: string): boolean =>
     !services.some((one) => one.name === name) &&
     !inside?.containers?.some((one) => one.name === name && one.exitCode === 0)
-  const result: Inspected = {
+  const result: InspectedData = {
     loss: undefined,
     unrecorded: going.services.filter(isUnseen),
     found: {},
@@ -146,12 +146,12 @@ export const inspectData = async (
 
 /** Compares only the tables that the services use. */
 export const inspectMigration = async (
-  site: Site,
+  site: DatabaseSite,
   machine: Machine,
   services: readonly ServiceState[],
-  update: Span,
+  update: TimeSpan,
   hasWorked: boolean,
-): Promise<Omit<Inspected, 'found'>> => {
+): Promise<Omit<InspectedData, 'found'>> => {
   if (services.length === 0) return { loss: undefined, unrecorded: [] }
   const clients = services.map((service) => ({ machine, service, hasWorked }))
   const { loss, unread } = await inspectTables(site, clients, update, listServers(site, machine))
@@ -160,7 +160,7 @@ export const inspectMigration = async (
 
 /** Compares the data outside `machine` with its state at `at` (ms), because a rollback does not bring it back. */
 export const inspectElsewhere = async (
-  site: Site,
+  site: DatabaseSite,
   machine: Machine,
   at: number,
   hasWorked = false,
@@ -186,7 +186,7 @@ export const inspectElsewhere = async (
 
 /** Returns a sentence if the guest, once rolled back to `at` (ms), may not fit the data that it keeps outside. */
 export const warnOfDataElsewhere = async (
-  site: Site,
+  site: DatabaseSite,
   machine: Machine,
   at: number,
   hasWorked: boolean,
@@ -198,7 +198,7 @@ export const warnOfDataElsewhere = async (
 
 /** Tells whether a service has begun anew without the data that it has found. */
 export const findEmptyStart = async (
-  site: Site,
+  site: DatabaseSite,
   machine: Machine,
   found: FoundData,
 ): Promise<Loss | undefined> => {

@@ -7,9 +7,9 @@ import { hasEnded, type Machine, runOn } from '../../machine.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
 import type { ServiceState } from '../services/types.ts'
 import { CHECK_RUN, LIST_DATA, SUM_DATA, SUMMED_BYTES } from './scripts.ts'
-import type { Content, DataRecord, Listing } from './types.ts'
+import type { ContentChecksums, DataListing, DataRecord } from './types.ts'
 
-export type Reach = { ssh: Pick<Ssh, 'exec'> | undefined; machine: Machine }
+export type MachineAccess = { ssh: Pick<Ssh, 'exec'> | undefined; machine: Machine }
 
 const MOST_FILES = 1000
 /** BusyBox prints a letter or a question mark for the birth time. */
@@ -19,7 +19,7 @@ const CONTENT =
   /^content (\d{1,10}) (\d{1,10}) (\d{1,10}) (\d{1,10}) ([a-z]{1,8})(?: (\d{1,10}) (\d{1,10}))? (\/.{0,400})$/gm
 
 const run = async (
-  { ssh, machine }: Reach,
+  { ssh, machine }: MachineAccess,
   script: string,
   args: string[],
   lines: readonly string[],
@@ -33,7 +33,7 @@ const run = async (
   })
 }
 
-const parseRuns = (output: string): Pick<Listing, 'stoppingAt' | 'endedAt' | 'restartedAt'> => {
+const parseRuns = (output: string): Pick<DataListing, 'stoppingAt' | 'endedAt' | 'restartedAt'> => {
   const events = [...output.matchAll(/^event ([1-9][\d.]{0,23}) (start|stopping|end)$/gm)]
   const find = (wanted: string, since = 0): number | undefined =>
     events.flatMap(([, at, event]) =>
@@ -48,8 +48,8 @@ const parseRuns = (output: string): Pick<Listing, 'stoppingAt' | 'endedAt' | 're
   }
 }
 
-export const parseDataListing = (output: string): Listing => {
-  const listing: Listing = {
+export const parseDataListing = (output: string): DataListing => {
+  const listing: DataListing = {
     now: Number(/^now (\d{1,11}(?:\.\d{1,9})?)/m.exec(output)?.[1] ?? 0),
     places: [...output.matchAll(/^place (\/.{1,400})$/gm)].slice(0, 20).map(([, path]) => path!),
     shares: [...output.matchAll(/^share (\/.{1,400})$/gm)].slice(0, 20).map(([, path]) => path!),
@@ -79,7 +79,7 @@ export const parseDataListing = (output: string): Listing => {
 }
 
 /** Leaves out the files below `places`. */
-export const dropBelow = <Some extends Pick<Listing, 'files'>>(
+export const dropBelow = <Some extends Pick<DataListing, 'files'>>(
   some: Some,
   places: readonly string[] = [],
 ): Some => ({
@@ -90,9 +90,9 @@ export const dropBelow = <Some extends Pick<Listing, 'files'>>(
 })
 
 /** Fills a listing that lacks its shares with what the record knows of them, which may be incomplete by now. */
-export const fillShares = <Some extends Pick<Listing, 'files' | 'shares' | 'lacksShares'>>(
+export const fillShares = <Some extends Pick<DataListing, 'files' | 'shares' | 'lacksShares'>>(
   listing: Some,
-  record: Pick<Listing, 'files' | 'shares'> | undefined,
+  record: Pick<DataListing, 'files' | 'shares'> | undefined,
 ): Some => {
   if (!listing.lacksShares || !record?.shares?.length) return listing
   const local = dropBelow(record, record.shares).files
@@ -103,14 +103,14 @@ export const fillShares = <Some extends Pick<Listing, 'files' | 'shares' | 'lack
 
 /** With a record, the listing also has each of its files that still exists, and the runs since. */
 export const listData = async (
-  reach: Reach,
+  reach: MachineAccess,
   { kind, name, roots, program }: ServiceState,
   record?: Pick<DataRecord, 'now' | 'places' | 'shares' | 'files' | 'container'>,
-): Promise<Listing> => {
+): Promise<DataListing> => {
   const named = kind === 'unit' ? roots.filter(({ scope }) => scope !== 'whole') : []
   const places = [...named.map(({ path }) => path), ...(record?.places ?? [])]
   const args = [`${kind}:${name}`, `${record?.now ?? '-'}`, record?.container ?? '']
-  const list = async (known: Pick<Listing, 'files'> | undefined, ...flags: string[]) => {
+  const list = async (known: Pick<DataListing, 'files'> | undefined, ...flags: string[]) => {
     const lines = [
       ...flags,
       ...places.map((path) => `place ${path}`),
@@ -131,16 +131,16 @@ export const listData = async (
 
 /** `wanted` has the number of bytes for the `sum` of each path. A file that was not read in time is left out. */
 export const readContents = async (
-  reach: Reach,
+  reach: MachineAccess,
   wanted: readonly (readonly [path: string, bytes: number])[],
-): Promise<Map<string, Content>> => {
+): Promise<Map<string, ContentChecksums>> => {
   if (wanted.length === 0) return new Map()
   const lines = wanted.map(([path, bytes]) => `${Math.min(bytes, SUMMED_BYTES)} ${path}`)
   const output = await run(reach, SUM_DATA, [], lines)
   return new Map(
     [...output.matchAll(CONTENT)].map(
       ([, sum = '', shape = '', first = '', last = '', form = '', cookie, version, path = '']) => {
-        const content: Content = { sum, shape, ends: [first, last], form }
+        const content: ContentChecksums = { sum, shape, ends: [first, last], form }
         if (cookie) content.schema = [Number(cookie), Number(version)]
         return [path, content]
       },
@@ -150,7 +150,7 @@ export const readContents = async (
 
 /** `since` is in seconds by the clock of the machine. */
 export const hasRunSince = async (
-  reach: Reach,
+  reach: MachineAccess,
   { kind, name }: ServiceState,
   since: number,
 ): Promise<boolean> =>

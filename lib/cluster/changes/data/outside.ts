@@ -1,30 +1,30 @@
 /** Tells a loss on the disks of a machine from one on a share or in a bind mount, which no snapshot or backup undoes. */
 import { isBelow } from '../../../base/sanitize.ts'
 import type { Machine } from '../../machine.ts'
-import { findLoss, hasTraceOfUpdate, type Update } from './compare.ts'
+import { type DataUpdate, findLoss, hasTraceOfUpdate } from './compare.ts'
 import { dropBelow } from './listing.ts'
-import type { Site } from './tables/inspect.ts'
-import type { DataRecord, Listing, Loss } from './types.ts'
+import type { DatabaseSite } from './tables/inspect.ts'
+import type { DataListing, DataRecord, Loss } from './types.ts'
 
-const listBindTargets = (site: Site, machine: Machine): readonly string[] =>
+const listBindTargets = (site: DatabaseSite, machine: Machine): readonly string[] =>
   machine.kind === 'lxc' ? site.bindTargetsOf(machine.vmid) : []
 
-export const hasDataOutside = (site: Site, machine: Machine, record: DataRecord): boolean =>
+export const hasDataOutside = (site: DatabaseSite, machine: Machine, record: DataRecord): boolean =>
   record.lacksShares === true ||
   [...(record.shares ?? []), ...listBindTargets(site, machine)].some((place) =>
     Object.keys(record.files).some((path) => isBelow(path, place)),
   )
 
-const keepBelow = <Some extends Pick<Listing, 'files'>>(some: Some, place: string): Some => ({
+const keepBelow = <Some extends Pick<DataListing, 'files'>>(some: Some, place: string): Some => ({
   ...some,
   files: Object.fromEntries(Object.entries(some.files).filter(([path]) => isBelow(path, place))),
 })
 
 /** A loss outside comes first. `doubtful` names data outside that is unread, or that somebody else may have changed. */
 export const placeLoss = (
-  site: Site,
+  site: DatabaseSite,
   machine: Machine,
-  update: Update,
+  update: DataUpdate,
 ): { loss: Loss | undefined; doubtful?: string | undefined } => {
   const { record, present } = update
   const shares = [...new Set([...(record.shares ?? []), ...(present.shares ?? [])])]

@@ -10,7 +10,7 @@ import { identifyProgram } from '../programs/program.ts'
 import type { ServiceState, Survey } from '../services/types.ts'
 import type { VersionStore } from '../version-store.ts'
 import { BURST } from './compare.ts'
-import { fillShares, hasRunSince, listData, type Reach, readContents } from './listing.ts'
+import { fillShares, hasRunSince, listData, type MachineAccess, readContents } from './listing.ts'
 import { readServer } from './tables/reading.ts'
 import type { ServerRecord } from './tables/types.ts'
 import type { DataFile, DataRecord } from './types.ts'
@@ -58,7 +58,7 @@ export const markWrittenAtWork = (
 
 /** `at` is in ms. Only the files that were written since `known` are read. */
 export const takeRecord = async (
-  reach: Reach,
+  reach: MachineAccess,
   service: ServiceState,
   known: DataRecord | undefined,
   { at, lagMs = 0 }: Pick<Survey, 'at' | 'lagMs'>,
@@ -104,7 +104,7 @@ const isDue = (
 
 /** A server that does not answer keeps its record. `now` is in ms. */
 const recordTables = async (
-  reach: Reach,
+  reach: MachineAccess,
   store: Pick<VersionStore, 'serversOf' | 'saveServers'>,
   servers: readonly ServiceState[],
   working: readonly Working[],
@@ -122,7 +122,7 @@ const recordTables = async (
 
 /** `at` is the time of the look that has found the machine as in `survey` (ms). */
 export const recordData = async (
-  reach: Reach,
+  reach: MachineAccess,
   { versions: store, clock }: { versions: VersionStore; clock: Pick<Clock, 'now'> },
   { services, lagMs }: Survey,
   working: readonly Working[],

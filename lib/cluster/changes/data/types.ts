@@ -9,7 +9,7 @@ export type DataFile = {
   writtenAt: number
   /** Its ctime, which a rename or a new owner changes too. */
   changedAt: number
-  content?: Content | undefined
+  content?: ContentChecksums | undefined
   /** It lies in the folder of a program, but was written after the installation. */
   isWrittenAtWork?: true | undefined
   /** The top of the program has its name in its code. */
@@ -17,7 +17,7 @@ export type DataFile = {
 }
 
 /** Checksums of the beginning of a file. None of its text leaves the machine. */
-export type Content = {
+export type ContentChecksums = {
   /** The checksum of as many bytes as were asked for, by which an append is told from a rewrite. */
   sum: string
   /** This checksum ignores times, process numbers and dotted versions. */
@@ -30,7 +30,7 @@ export type Content = {
   schema?: [number, number] | undefined
 }
 
-export type Listing = {
+export type DataListing = {
   now: number
   /** The folders and files in which the data was sought. */
   places: string[]
@@ -55,7 +55,7 @@ export type Listing = {
 
 /** The data of a service while one version of it worked. `at` is in ms by the clock of Jarvis. */
 export type DataRecord = Pick<
-  Listing,
+  DataListing,
   'now' | 'places' | 'shares' | 'lacksShares' | 'files' | 'container' | 'hasServer' | 'hasLargeDisk'
 > & {
   at: number

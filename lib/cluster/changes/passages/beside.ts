@@ -1,7 +1,7 @@
 /** Counts what a revert would take back beside the one mistake that a failure proves. Pure. */
 import {
+  type BlockLine,
   decides,
-  type Line,
   listEnclosed,
   listOpeners,
   nameScope,
@@ -13,15 +13,18 @@ import { isMissed, isOneSlip, subtract } from './slips.ts'
 import { isSetting } from './syntax.ts'
 
 /** A line that has only moved, or has got another indent or separator, is in both versions. */
-const byText = ({ text }: Line): string => toEssence(text)
-const byScope = (line: Line): string => `${byText(line)}\n${nameScope(line)}`
+const byText = ({ text }: BlockLine): string => toEssence(text)
+const byScope = (line: BlockLine): string => `${byText(line)}\n${nameScope(line)}`
 
 /** A wrong indent puts a line into another block without anybody's intent. */
 const isRespaced = ({ removed, added }: Passage): boolean =>
   removed.filter(isSetting).map(toEssence).join() === added.filter(isSetting).map(toEssence).join()
 
-const pickLines = (lines: readonly Line[], at: number, { length }: readonly string[]): Line[] =>
-  lines.slice(at, at + length).filter(({ text }) => decides(text))
+const pickLines = (
+  lines: readonly BlockLine[],
+  at: number,
+  { length }: readonly string[],
+): BlockLine[] => lines.slice(at, at + length).filter(({ text }) => decides(text))
 
 /** Returns the lines that every named block of the top level has. A single block shows no such habit. */
 const listHabits = (lines: readonly string[]): string[] => {

@@ -3,7 +3,7 @@ import { CLOSES, measureIndent, SECTION } from './passages.ts'
 import { isSetting } from './syntax.ts'
 
 /** `number` counts from 1. `opener` opens the innermost block or the section around the line. */
-export type Line = { text: string; number: number; opener: Line | undefined }
+export type BlockLine = { text: string; number: number; opener: BlockLine | undefined }
 
 /** The block of such a line ends at its closer, so its lines need no indent. */
 const NEEDS_CLOSER = /[{[(]\s*$|^\s*<\w[^<]*[^/]>\s*$/
@@ -22,10 +22,10 @@ const isInside = (text: string, opener: string): boolean =>
     /^\s*- /.test(text) &&
     /^\s*[^\s-].*:\s*$/.test(opener))
 
-export const readLines = (texts: readonly string[]): Line[] => {
-  let last: Line | undefined
+export const readLines = (texts: readonly string[]): BlockLine[] => {
+  let last: BlockLine | undefined
   return texts.map((text, index) => {
-    const line: Line = { text, number: index + 1, opener: undefined }
+    const line: BlockLine = { text, number: index + 1, opener: undefined }
     if (!decides(text)) return line
     if (!SECTION.test(text)) line.opener = last
     while (line.opener && !isInside(text, line.opener.text)) line.opener = line.opener.opener
@@ -35,20 +35,20 @@ export const readLines = (texts: readonly string[]): Line[] => {
 }
 
 /** The outermost comes last. */
-export const listOpeners = (line: Line): Line[] => {
-  const openers: Line[] = []
+export const listOpeners = (line: BlockLine): BlockLine[] => {
+  const openers: BlockLine[] = []
   for (let one = line.opener; one; one = one.opener) openers.push(one)
   return openers
 }
 
 /** Two lines with the same scope apply to the same things, whichever version has them. */
-export const nameScope = (line: Line): string =>
+export const nameScope = (line: BlockLine): string =>
   listOpeners(line)
     .map(({ text }) => toEssence(text))
     .join('\n')
 
 /** A setting with too small an indent opens no block, although deeper lines follow it. */
-export const listEnclosed = (lines: readonly Line[], head: Line): Line[] => {
+export const listEnclosed = (lines: readonly BlockLine[], head: BlockLine): BlockLine[] => {
   const rest = lines.slice(head.number).filter(({ text }) => isSetting(text))
   const needsCloser = NEEDS_CLOSER.test(head.text)
   if (!needsCloser && !SECTION.test(head.text) && !/:\s*$/.test(head.text)) return []

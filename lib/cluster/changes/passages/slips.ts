@@ -1,6 +1,6 @@
 /** Tells whether the change of one line can be a single slip, or holds a decision as well. Pure. */
 import { diffChars } from 'diff'
-import { type Line, toEssence } from './blocks.ts'
+import { type BlockLine, toEssence } from './blocks.ts'
 import type { Passage } from './passages.ts'
 import { countOpenBrackets, isSetting } from './syntax.ts'
 
@@ -75,7 +75,11 @@ export const isOneSlip = (former: string, present: string): boolean => {
  * A failure proves that a removed line was needed only if the rest of the file is whole without it. Otherwise the
  * program stumbles over what was left behind, such as a comma or an empty list. Nobody comments a line out by accident.
  */
-export const isMissed = (former: readonly Line[], line: Line, passage: Passage): boolean => {
+export const isMissed = (
+  former: readonly BlockLine[],
+  line: BlockLine,
+  passage: Passage,
+): boolean => {
   const { text, number, opener } = line
   const before = former.slice(0, number - 1).findLast((one) => isSetting(one.text))?.text ?? ''
   const after = former.slice(number).find((one) => isSetting(one.text))?.text ?? ''

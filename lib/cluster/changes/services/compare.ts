@@ -5,7 +5,7 @@ import { seconds } from '../../../base/clock.ts'
 import { isBelow } from '../../../base/sanitize.ts'
 import type { FileCopies } from '../copies.ts'
 import { comparePrograms } from '../programs/program.ts'
-import type { FileChange, FileVersion, NewChange, PackageChange, Span } from '../types.ts'
+import type { FileChange, FileVersion, NewChange, PackageChange, TimeSpan } from '../types.ts'
 import type { NamedFile } from './named-files.ts'
 import type { ListedFile } from './parse.ts'
 import { isVolatile } from './roots.ts'
@@ -45,12 +45,12 @@ export const narrowToPermissions = (
 const toVersion = ({ stamp: _, ...version }: KnownFile): FileVersion => version
 
 /** `since`: the last look that found the guest as it was in `before`. `packageRuns`: when dpkg has worked. */
-export type Comparison = {
+export type SurveyComparison = {
   before: Survey | undefined
   now: Survey
   listed: ReadonlyMap<string, ListedFile>
   since: number
-  packageRuns: readonly Span[]
+  packageRuns: readonly TimeSpan[]
   named?: readonly NamedFile[]
   /** Whether each of the two surveys would have listed this path. */
   wasFollowed(path: string): boolean
@@ -59,7 +59,7 @@ export type Comparison = {
 }
 
 /** Folders within a root come and go. A root that held configuration is told by its files. */
-const isLostRoot = (path: string, { before }: Comparison): boolean =>
+const isLostRoot = (path: string, { before }: SurveyComparison): boolean =>
   before?.files[path]?.type === 'folder' &&
   before.services.some(({ roots }) => roots.some((root) => root.path === path)) &&
   !Object.entries(before.files).some(([other, { stamp }]) => stamp && isBelow(other, path))
@@ -72,7 +72,7 @@ export const isStandIn = (version: FileVersion | undefined): boolean =>
   version?.type === 'folder' && version.uid === 0 && version.gid === 0 && version.mode === '755'
 
 /** Without a boot in between, a person may have given the folder to root. */
-const wasReplacedAtBoot = (path: string, comparison: Comparison): boolean =>
+const wasReplacedAtBoot = (path: string, comparison: SurveyComparison): boolean =>
   isVolatile(path) &&
   isStandIn(comparison.now.files[path]) &&
   (comparison.now.bootedAt ?? 0) > comparison.since &&
@@ -94,7 +94,7 @@ export const canRevertFile = (
   copies.has(file.before?.id)
 
 /** A listing of the top of a folder leaves out most files, so a file that has just become a root may be old. */
-const isNewRoot = (path: string, { before, now }: Comparison): boolean => {
+const isNewRoot = (path: string, { before, now }: SurveyComparison): boolean => {
   const listWhole = (survey: Survey | undefined): string[] =>
     (survey?.services ?? [])
       .flatMap(({ roots }) => roots)
@@ -102,7 +102,7 @@ const isNewRoot = (path: string, { before, now }: Comparison): boolean => {
   return listWhole(now).includes(path) && !listWhole(before).some((root) => isBelow(path, root))
 }
 
-const findHow = (path: string, comparison: Comparison): FileChange['how'] | undefined => {
+const findHow = (path: string, comparison: SurveyComparison): FileChange['how'] | undefined => {
   const { before, now, listed } = comparison
   const [was, is] = [before?.files[path], now.files[path]]
   if (was && is) {
@@ -124,7 +124,7 @@ const findHow = (path: string, comparison: Comparison): FileChange['how'] | unde
 /** dpkg gives its files the time at which they were built. */
 const cameWithPackage = (
   { path, how }: FileChange,
-  { listed, packageRuns, since }: Comparison,
+  { listed, packageRuns, since }: SurveyComparison,
 ): boolean => {
   const { changedAt = 0, writtenAt = 0 } = listed.get(path) ?? {}
   const recent = packageRuns.filter(({ latest }) => latest > since - UNPACKS_MS)
@@ -140,12 +140,15 @@ const cameWithPackage = (
 }
 
 /** A change without a time of its own is taken to have come before a start that lies in its span. */
-const guessSpan = (services: readonly ServiceState[], { since, now }: Comparison): Span => {
+const guessSpan = (
+  services: readonly ServiceState[],
+  { since, now }: SurveyComparison,
+): TimeSpan => {
   const starts = services.flatMap(({ loadedAt = 0 }) => (loadedAt > since ? loadedAt : []))
   return { earliest: since, latest: Math.min(now.at, ...starts) }
 }
 
-const listOwners = (path: string, { before, now }: Comparison): ServiceState[] =>
+const listOwners = (path: string, { before, now }: SurveyComparison): ServiceState[] =>
   now.services.filter(
     (one) =>
       isFileOf(one, path) ||
@@ -153,7 +156,7 @@ const listOwners = (path: string, { before, now }: Comparison): ServiceState[] =
   )
 
 /** A file that was renamed is one change, and so are a `chown -R` and the links to one target. */
-const groupFiles = (items: readonly FileChange[], comparison: Comparison): FileChange[][] => {
+const groupFiles = (items: readonly FileChange[], comparison: SurveyComparison): FileChange[][] => {
   const isBulk = items.filter(({ how }) => how !== 'permissions').length > MOST_SINGLE
   const findKey = ({ path, how, before, after }: FileChange): string => {
     if (how === 'permissions')
@@ -180,7 +183,7 @@ const groupFiles = (items: readonly FileChange[], comparison: Comparison): FileC
   return [...groups.values()]
 }
 
-const compareFiles = (comparison: Comparison): NewChange[] => {
+const compareFiles = (comparison: SurveyComparison): NewChange[] => {
   const { before, now, listed } = comparison
   const items: FileChange[] = []
   for (const path of Object.keys({ ...before?.files, ...now.files }).sort()) {
@@ -214,7 +217,7 @@ const nameImages = (images: NonNullable<ServiceState['image']>[]): (string | und
 const compareService = (
   was: ServiceState,
   is: ServiceState,
-  comparison: Comparison,
+  comparison: SurveyComparison,
 ): NewChange[] => {
   const common = { ...guessSpan([is], comparison), services: [is.name] }
   if (was.image && is.image && was.image.id !== is.image.id) {
@@ -244,7 +247,7 @@ const compareService = (
   return [{ ...common, kind: 'version', items: [program, ...libraries] }]
 }
 
-export const compareSurveys = (comparison: Comparison): NewChange[] => {
+export const compareSurveys = (comparison: SurveyComparison): NewChange[] => {
   const changes = compareFiles(comparison)
   for (const is of comparison.now.services) {
     const was = comparison.before?.services.find(({ name }) => name === is.name)

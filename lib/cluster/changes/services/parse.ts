@@ -2,7 +2,7 @@
 
 import { isPlainPath } from '../../../base/sanitize.ts'
 import { clockIn } from '../../inside/parse-services.ts'
-import type { Owner } from '../../inside/types.ts'
+import type { ServiceOwner } from '../../inside/types.ts'
 import { parseProgram } from '../programs/program.ts'
 import type { FileVersion } from '../types.ts'
 import { parseImage } from './image.ts'
@@ -24,7 +24,7 @@ const isPackage = (name: string): boolean => /^\w[\w+.-]{0,79}$/.test(name)
 /** `at`: when the script began (ms). */
 export const parseServiceStates = (
   output: string,
-  asked: readonly Owner[],
+  asked: readonly ServiceOwner[],
   at: number,
 ): ServiceState[] => {
   const [head = '', ...blocks] = output.split(/^service /m)

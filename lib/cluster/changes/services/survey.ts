@@ -6,7 +6,7 @@ import { isKeyOf, parseKey } from '../../../base/keys.ts'
 import { isBelow } from '../../../base/sanitize.ts'
 import { MOST_LISTED } from '../../inside/file-script.ts'
 import { clockIn } from '../../inside/parse-services.ts'
-import type { Owner } from '../../inside/types.ts'
+import type { ServiceOwner } from '../../inside/types.ts'
 import type { FileCopies } from '../copies.ts'
 import { listNodeFiles } from '../node-files.ts'
 import { listUsedPackages } from '../programs/packages.ts'
@@ -226,7 +226,7 @@ export const surveyFiles = async (
 }
 
 export const takeSurvey = async (
-  asked: readonly Owner[],
+  asked: readonly ServiceOwner[],
   mentions: readonly Mention[],
   surveying: Surveying,
 ): Promise<Surveyed> => {

@@ -13,7 +13,7 @@ import type { FileCopies } from '../copies.ts'
 import { RENEWS_MS, recordData } from '../data/recorder.ts'
 import { isRoutine } from '../node-files.ts'
 import type { ChangeStore } from '../store.ts'
-import type { Change, FileVersion, Span } from '../types.ts'
+import type { Change, FileVersion, TimeSpan } from '../types.ts'
 import type { VersionStore } from '../version-store.ts'
 import { compareSurveys, isFileOf } from './compare.ts'
 import { createMasker, type Masker } from './masker.ts'
@@ -36,7 +36,7 @@ type Rejecting = { name: string; rejection: Rejection; loadedAt: number; isOutda
 export type Remade = { name: string; folders: { path: string; version: FileVersion | undefined }[] }
 
 /** A survey with the look that has led to it. Until `sameAt` (ms), the machine still matched the survey before. */
-export type Sighting = { survey: Survey; inside: Inside; sameAt: number }
+export type SurveySighting = { survey: Survey; inside: Inside; sameAt: number }
 
 /** Each `key` is that of a machine. */
 export type Surveyor = Masker & {
@@ -51,7 +51,7 @@ export type Surveyor = Masker & {
   /** Surveys the kernel and the files of a node, also without looks. `bootedAt` is in ms. Never rejects. */
   followNode(node: string, kernel: string, bootedAt: number): Promise<void>
   /** The listener hears of a guest after its first look, and after each survey or proof. */
-  onSighting(listener: (key: string, sighting: Sighting) => void): void
+  onSighting(listener: (key: string, sighting: SurveySighting) => void): void
 }
 
 /** Judges the last start of a service that runs. `now` is in ms. */
@@ -76,7 +76,7 @@ export type SurveyorOptions = {
   /** It hears of each stored survey, with or without changes. */
   onRecorded?(key: string): void
   /** Reads and stores the package log of a machine, and returns its runs. */
-  readPackages(key: string): Promise<readonly Span[]>
+  readPackages(key: string): Promise<readonly TimeSpan[]>
 }
 
 /** A service has proved its files once it has worked for this long after loading them. */

@@ -1,6 +1,6 @@
 /** What Jarvis knows of the services of one machine. Times in ms since 1970. */
 
-import type { Owner } from '../../inside/types.ts'
+import type { ServiceOwner } from '../../inside/types.ts'
 import type { UsedPackage } from '../programs/packages.ts'
 import type { Program } from '../programs/program.ts'
 import type { FaultyFile, FileVersion, SmallestRevert } from '../types.ts'
@@ -38,7 +38,7 @@ export type SupervisedState = {
   backups?: AddOnBackup[] | undefined
 }
 
-export type ServiceState = Owner & {
+export type ServiceState = ServiceOwner & {
   roots: Root[]
   /** The folders and files of its machine that a container mounts. */
   volumes?: string[] | undefined

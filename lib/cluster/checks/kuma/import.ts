@@ -8,8 +8,8 @@ import { answerOf, isHttp, listIn, protocolOf, questionOf, serversOf } from './q
 import type { Monitor } from './read.ts'
 
 /** Why a monitor was skipped, or how its check differs. */
-export type Remark = { name: string; why: string }
-export type Import = { checks: NewCheck[]; skipped: Remark[]; differences: Remark[] }
+export type ImportRemark = { name: string; why: string }
+export type Import = { checks: NewCheck[]; skipped: ImportRemark[]; differences: ImportRemark[] }
 
 const LONGEST_TIMEOUT_S = 60
 /** What a push check allows by default. */

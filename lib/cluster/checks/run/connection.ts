@@ -12,9 +12,9 @@ import {
   type TLSSocket,
 } from 'node:tls'
 import type { Clock } from '../../../base/clock.ts'
-import type { Check, Result } from '../types.ts'
+import type { Check, CheckResult } from '../types.ts'
 
-export type Attempt = {
+export type CheckAttempt = {
   check: Check
   clock: Pick<Clock, 'now'>
   /** Aborted when the run has ended or timed out. */
@@ -22,7 +22,7 @@ export type Attempt = {
   tunnel: ((signal: AbortSignal) => Promise<Duplex>) | undefined
   /** The IP address of its host. */
   address: string | undefined
-  certificate?: Result['certificate']
+  certificate?: CheckResult['certificate']
 }
 
 /** `host`: the name that its certificate must have. */
@@ -49,7 +49,7 @@ const endingWith = <S extends Duplex>(signal: AbortSignal, socket: S): S => {
 }
 
 export const connect = async (
-  { signal, tunnel }: Attempt,
+  { signal, tunnel }: CheckAttempt,
   { address, port }: Destination,
 ): Promise<Duplex> => {
   if (tunnel) return endingWith(signal, await tunnel(signal))
@@ -81,7 +81,7 @@ const TOLD_APART = /^(?:CERT_HAS_EXPIRED|CERT_NOT_YET_VALID|ERR_TLS_CERT_ALTNAME
 const OUTDATED = /unsupported protocol|protocol version|legacy renegotiation|key too small/
 
 /** Records the dates of the certificate, and only then judges it. Nothing is sent before that. */
-const handshake = async (attempt: Attempt, secure: TLSSocket): Promise<TLSSocket> => {
+const handshake = async (attempt: CheckAttempt, secure: TLSSocket): Promise<TLSSocket> => {
   await once(secure, 'secureConnect').catch((error: Error) => {
     throw coded(OUTDATED.test(error.message) ? 'OUTDATED_TLS' : 'NO_TLS')
   })
@@ -100,7 +100,10 @@ const handshake = async (attempt: Attempt, secure: TLSSocket): Promise<TLSSocket
   throw coded(TOLD_APART.test(reason) ? reason : 'UNTRUSTED')
 }
 
-const tlsOptions = ({ check }: Attempt, { host, address }: Destination): ConnectionOptions => ({
+const tlsOptions = (
+  { check }: CheckAttempt,
+  { host, address }: Destination,
+): ConnectionOptions => ({
   host: address,
   servername: isIP(host) ? undefined : host,
   secureContext: contextFor(check),
@@ -110,7 +113,7 @@ const tlsOptions = ({ check }: Attempt, { host, address }: Destination): Connect
 
 /** `ALPNProtocols`: those that it offers. */
 export const connectSecurely = async (
-  attempt: Attempt,
+  attempt: CheckAttempt,
   to: Destination,
   ALPNProtocols?: string[],
 ): Promise<TLSSocket> => {
@@ -122,7 +125,7 @@ export const connectSecurely = async (
 
 /** `negotiate`: what is said before TLS begins. */
 export const connectAndUpgrade = async (
-  attempt: Attempt,
+  attempt: CheckAttempt,
   to: Destination,
   negotiate: (socket: Socket) => Promise<void>,
 ): Promise<TLSSocket> => {

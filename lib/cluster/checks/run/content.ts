@@ -3,7 +3,7 @@
 import { pipeline, type Readable } from 'node:stream'
 import { constants, createBrotliDecompress, createUnzip } from 'node:zlib'
 import { tryParseJson } from '../../../base/input/json.ts'
-import type { Check, Result } from '../types.ts'
+import type { Check, CheckResult } from '../types.ts'
 import type { Response } from './exchange.ts'
 import { compileQuery } from './query.ts'
 
@@ -45,7 +45,7 @@ const contains = (response: Response, { bytes }: Page, keyword: string): boolean
   return text.includes(keyword) || (JSON.stringify(tryParseJson(text)) ?? '').includes(keyword)
 }
 
-const fails = (text: string): Result => ({ code: 'keyword', text })
+const fails = (text: string): CheckResult => ({ code: 'keyword', text })
 
 export const mistakeInQuery = (query: string): Promise<string | undefined> =>
   compileQuery(query).then(
@@ -54,7 +54,7 @@ export const mistakeInQuery = (query: string): Promise<string | undefined> =>
       `has a syntax error near character ${position}; a good one is status = "ok"`,
   )
 
-const askQuery = async (query: string, text: string): Promise<Result | undefined> => {
+const askQuery = async (query: string, text: string): Promise<CheckResult | undefined> => {
   const evaluate = await compileQuery(query).catch(() => undefined)
   if (!evaluate) {
     const advice = `Correct its query, which ${await mistakeInQuery(query)}.`
@@ -68,7 +68,10 @@ const askQuery = async (query: string, text: string): Promise<Result | undefined
 }
 
 /** Undefined if the body is as it should be. */
-export const faultIn = async (response: Response, check: Check): Promise<Result | undefined> => {
+export const faultIn = async (
+  response: Response,
+  check: Check,
+): Promise<CheckResult | undefined> => {
   const { keyword, invertKeyword = false, json } = check
   if (keyword === undefined && json === undefined) return undefined
   const page = await read(unpacked(response), json === undefined ? keyword : undefined)

@@ -1,8 +1,8 @@
 import { Resolver } from 'node:dns/promises'
 import { isIP, isIPv6, SocketAddress } from 'node:net'
 import { pickDnsName } from '../define.ts'
-import type { Result } from '../types.ts'
-import type { Attempt } from './connection.ts'
+import type { CheckResult } from '../types.ts'
+import type { CheckAttempt } from './connection.ts'
 
 const REFUSALS: Record<string, string> = {
   ENOTFOUND: 'NXDOMAIN',
@@ -33,7 +33,7 @@ const spelled = (text: string): string =>
     ? new SocketAddress({ address: text, family: 'ipv6' }).address
     : text.toLowerCase().replace(/\.$/, '')
 
-const judge = (records: readonly string[], expected: string | undefined): Result => {
+const judge = (records: readonly string[], expected: string | undefined): CheckResult => {
   if (records.length === 0) return { code: 'no-record', text: 'no such record' }
   if (expected !== undefined && records.map(spelled).includes(spelled(expected)))
     return { code: 'ok', text: 'resolves as expected' }
@@ -44,7 +44,7 @@ const judge = (records: readonly string[], expected: string | undefined): Result
     : { code: 'no-record', text: 'not the expected answer' }
 }
 
-export const askDns = async (attempt: Attempt): Promise<Result> => {
+export const askDns = async (attempt: CheckAttempt): Promise<CheckResult> => {
   const { check, signal } = attempt
   const name = pickDnsName(check)
   const { record = 'A', host, port } = check

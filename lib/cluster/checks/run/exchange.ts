@@ -2,7 +2,7 @@
 import { type IncomingHttpHeaders, request } from 'node:http'
 import type { Duplex, Readable } from 'node:stream'
 import type { TLSSocket } from 'node:tls'
-import { type Attempt, connect, connectSecurely, type Destination } from './connection.ts'
+import { type CheckAttempt, connect, connectSecurely, type Destination } from './connection.ts'
 import { withTidyHead } from './tidy-head.ts'
 
 export type Request = {
@@ -66,11 +66,11 @@ const byHttp2 = async (socket: Duplex, sent: Request): Promise<Response> => {
   })
 }
 
-const open = (attempt: Attempt, to: Destination, { url }: Request): Promise<Duplex> =>
+const open = (attempt: CheckAttempt, to: Destination, { url }: Request): Promise<Duplex> =>
   url.protocol === 'http:' ? connect(attempt, to) : connectSecurely(attempt, to, ['http/1.1', 'h2'])
 
 export const exchange = async (
-  attempt: Attempt,
+  attempt: CheckAttempt,
   to: Destination,
   sent: Request,
 ): Promise<Response> => {

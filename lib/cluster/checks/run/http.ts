@@ -2,8 +2,8 @@
 import { setMaxListeners } from 'node:events'
 import { isIP } from 'node:net'
 import { destinationOfUrl } from '../define.ts'
-import type { Check, Result } from '../types.ts'
-import { type Attempt, type Destination, lookUp } from './connection.ts'
+import type { Check, CheckResult } from '../types.ts'
+import { type CheckAttempt, type Destination, lookUp } from './connection.ts'
 import { faultIn } from './content.ts'
 import { exchange, type Request } from './exchange.ts'
 import { createJar, isInward, isTrusted, redirectOf, whoIsAt } from './redirects.ts'
@@ -20,7 +20,7 @@ const USUAL_HEADERS = {
   Connection: 'keep-alive',
 }
 
-const unproven = (text: string): Result => ({
+const unproven = (text: string): CheckResult => ({
   code: 'cannot-run',
   text,
   advice:
@@ -49,7 +49,11 @@ export const headersFor = (check: Check, url: URL, body: string | undefined, isO
   return headers
 }
 
-const destinationFor = async (attempt: Attempt, url: URL, named: string): Promise<Destination> => {
+const destinationFor = async (
+  attempt: CheckAttempt,
+  url: URL,
+  named: string,
+): Promise<Destination> => {
   const { host, port } = destinationOfUrl(url)
   const isOwn = url.hostname === new URL(attempt.check.http ?? '').hostname
   const address = isOwn ? (attempt.address ?? '') : isIP(host) ? host : await lookUp(host)
@@ -57,7 +61,7 @@ const destinationFor = async (attempt: Attempt, url: URL, named: string): Promis
   return { host: isIP(host) ? named.replace(/:\d+$|[[\]]/g, '') : host, address, port }
 }
 
-export const askHttp = async (attempt: Attempt): Promise<Result> => {
+export const askHttp = async (attempt: CheckAttempt): Promise<CheckResult> => {
   const { check } = attempt
   const own = new URL(check.http ?? '')
   const jar = createJar()

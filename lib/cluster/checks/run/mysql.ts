@@ -7,7 +7,7 @@ import { createConnection, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import { seconds } from '../../../base/clock.ts'
 import { buildMysqlLogin, MYSQL_TLS_REQUEST } from '../protocols.ts'
-import { type Attempt, contextFor, type Destination } from './connection.ts'
+import { type CheckAttempt, contextFor, type Destination } from './connection.ts'
 import { converse } from './converse.ts'
 
 /** The queue of a frozen MariaDB holds 80 connections by default, and that of MySQL 151. */
@@ -20,7 +20,7 @@ const GREETING = /^.\0\0\0\n[^\0]*\0.{14}(.)/s
 const CLIENT_SSL = 0x08
 
 /** Returns all that the server has sent. */
-export const greetMysql = async ({ signal }: Attempt, to: Destination): Promise<string> => {
+export const greetMysql = async ({ signal }: CheckAttempt, to: Destination): Promise<string> => {
   let socket = createConnection({ host: to.address, port: to.port }).on('error', () => undefined)
   const linger = (): void => {
     const left = socket

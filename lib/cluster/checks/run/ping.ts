@@ -1,13 +1,13 @@
 import { execFile } from 'node:child_process'
-import type { Result } from '../types.ts'
-import type { Attempt } from './connection.ts'
+import type { CheckResult } from '../types.ts'
+import type { CheckAttempt } from './connection.ts'
 
 type Failure = { code?: string | number | null | undefined; signal?: string | null | undefined }
 
-const cannotRun = (text: string): Result => ({ code: 'cannot-run', text })
+const cannotRun = (text: string): CheckResult => ({ code: 'cannot-run', text })
 
 /** Only what ping reports about the host counts against it. */
-const resultOf = (error: Failure | null, stdout = '', stderr = ''): Result => {
+const resultOf = (error: Failure | null, stdout = '', stderr = ''): CheckResult => {
   const ms = /time[=<]([\d.]+) ?ms/.exec(stdout)?.[1]
   if (ms !== undefined) return { code: 'ok', text: 'replies', ms: Number(ms) }
   if (error?.code === 'ENOENT') return cannotRun('ping is not installed: apt install iputils-ping')
@@ -23,8 +23,8 @@ const resultOf = (error: Failure | null, stdout = '', stderr = ''): Result => {
 }
 
 /** Node cannot send ICMP. With `-w`, ping asks once a second until one reply arrives (man ping). */
-export const askPing = ({ check, address = '', signal }: Attempt): Promise<Result> =>
-  new Promise<Result>((resolve) => {
+export const askPing = ({ check, address = '', signal }: CheckAttempt): Promise<CheckResult> =>
+  new Promise<CheckResult>((resolve) => {
     const words = ['-n', '-c', '1', '-w', String(check.timeoutSeconds), address]
     const env = { PATH: process.env.PATH, LC_ALL: 'C' }
     execFile('ping', words, { env, signal }, (...ended) => resolve(resultOf(...ended)))

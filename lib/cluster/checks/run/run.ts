@@ -2,8 +2,8 @@
 import { isIP } from 'node:net'
 import { type Clock, seconds } from '../../../base/clock.ts'
 import { AppError, errorText } from '../../../base/errors.ts'
-import type { Check, Result, ResultCode } from '../types.ts'
-import { type Attempt, connectAndUpgrade, connectSecurely, lookUp } from './connection.ts'
+import type { Check, CheckResult, ResultCode } from '../types.ts'
+import { type CheckAttempt, connectAndUpgrade, connectSecurely, lookUp } from './connection.ts'
 import { askDns } from './dns.ts'
 import { askHttp } from './http.ts'
 import { askPing } from './ping.ts'
@@ -11,13 +11,17 @@ import { askForTls, starttlsOf } from './starttls.ts'
 import { askTcp } from './tcp.ts'
 
 /** Never rejects. `tunnel`: opens the connection, in place of the network. */
-export const runCheck = (check: Check, clock: Clock, tunnel?: Attempt['tunnel']): Promise<Result> =>
+export const runCheck = (
+  check: Check,
+  clock: Clock,
+  tunnel?: CheckAttempt['tunnel'],
+): Promise<CheckResult> =>
   new Promise((resolve) => {
     const ended = new AbortController()
-    const attempt: Attempt = { check, clock, signal: ended.signal, tunnel, address: undefined }
+    const attempt: CheckAttempt = { check, clock, signal: ended.signal, tunnel, address: undefined }
     const needsName = !tunnel && check.host !== undefined && !isIP(check.host)
     const began = clock.monotonic()
-    const finish = (result: Result) => {
+    const finish = (result: CheckResult) => {
       cancel()
       ended.abort(ENDED)
       const ms = result.code === 'ok' ? (result.ms ?? clock.monotonic() - began) : undefined
@@ -42,7 +46,7 @@ export const runCheck = (check: Check, clock: Clock, tunnel?: Attempt['tunnel'])
 /** Without a reason, each abort would build an error with a stack. */
 const ENDED = new Error('The check has ended.')
 
-const ask = async (attempt: Attempt): Promise<Result> => {
+const ask = async (attempt: CheckAttempt): Promise<CheckResult> => {
   const { type, host = '', port = 0 } = attempt.check
   if (type === 'http') return askHttp(attempt)
   if (type === 'dns') return askDns(attempt)
@@ -55,13 +59,13 @@ const ask = async (attempt: Attempt): Promise<Result> => {
   return { code: 'ok', text: 'certificate accepted' }
 }
 
-const LACKS_SECRETS: Result = {
+const LACKS_SECRETS: CheckResult = {
   code: 'cannot-run',
   text: 'its secrets were not in the backup',
   advice: 'Enter its query, headers, body or login again, and save the check.',
 }
 
-const NO_RESOLVER: Result = { code: 'no-resolver', text: 'name lookup failed' }
+const NO_RESOLVER: CheckResult = { code: 'no-resolver', text: 'name lookup failed' }
 
 const FAILURES: Record<string, [ResultCode, string]> = {
   ECONNREFUSED: ['refused', 'connection refused'],
@@ -87,7 +91,7 @@ const FAILURES: Record<string, [ResultCode, string]> = {
   HPE_HEADER_OVERFLOW: ['broken', 'headers larger than 256 KiB'],
 }
 
-const resultOf = (error: unknown): Result => {
+const resultOf = (error: unknown): CheckResult => {
   if (error instanceof AppError) return { code: 'unreachable', text: errorText(error) }
   const known = FAILURES[String((error as NodeJS.ErrnoException | undefined)?.code)]
   const [code, text] = known ?? ['broken', 'invalid response']

@@ -1,11 +1,11 @@
 /** Opens a port, and speaks the first step of the check's protocol if it has one. */
 import { DIALOGUES, type Readiness } from '../protocols.ts'
-import type { Result } from '../types.ts'
-import { type Attempt, coded, connect, type Destination } from './connection.ts'
+import type { CheckResult } from '../types.ts'
+import { type CheckAttempt, coded, connect, type Destination } from './connection.ts'
 import { converse } from './converse.ts'
 import { greetMysql } from './mysql.ts'
 
-export const RESULTS: Record<Readiness, Result> = {
+export const RESULTS: Record<Readiness, CheckResult> = {
   ready: { code: 'ok', text: 'answers' },
   locked: { code: 'ok', text: 'answers', isLocked: true },
   barred: { code: 'ok', text: 'answers', refusal: 'no longer admits the address of Jarvis' },
@@ -22,7 +22,7 @@ export const RESULTS: Record<Readiness, Result> = {
   foreign: { code: 'broken', text: 'answers in another protocol' },
 }
 
-export const askTcp = async (attempt: Attempt, to: Destination): Promise<Result> => {
+export const askTcp = async (attempt: CheckAttempt, to: Destination): Promise<CheckResult> => {
   const { protocol } = attempt.check
   if (!protocol) {
     await connect(attempt, to)

@@ -2,7 +2,7 @@
 import { type Clock, minutes, seconds } from '../../../base/clock.ts'
 import { AppError, toAppError } from '../../../base/errors.ts'
 import { nodeMachine, runOn } from '../../machine.ts'
-import type { Readings } from '../../poll/readings.ts'
+import type { PollReadings } from '../../poll/readings.ts'
 import { endPlannedDown } from '../../state/last-known.ts'
 import type { ClusterSnapshot } from '../../state/types.ts'
 import type { SshAccess } from '../command.ts'
@@ -15,7 +15,7 @@ import { createWebFileJudge } from './web-files.ts'
 type Options = ReturnType<typeof createProbeResults> & {
   ssh: SshAccess
   clock: Pick<Clock, 'now' | 'monotonic'>
-  readings: Readings
+  readings: PollReadings
   snapshot(): ClusterSnapshot
   /** Polls the API, whose pauses have grown while it failed. */
   refresh(): Promise<void>

@@ -6,7 +6,7 @@
 import { isOfProxmox } from '../../inside/node-units.ts'
 
 /** Jarvis cannot restart an `other`, such as a container of Podman. The name of a guest is its VMID. */
-export type Keeper = { kind: 'container' | 'unit' | 'guest' | 'other'; name: string }
+export type FolderKeeper = { kind: 'container' | 'unit' | 'guest' | 'other'; name: string }
 
 /**
  * Reads lines of `grep -H` about cgroups, and takes the folders from `FOLDERS`. A bind mount from below the bare
@@ -117,12 +117,12 @@ grep -sH ^0:: /proc/[0-9]*/cgroup | WORKERS=$(list_workers) awk '${FIND_KEEPERS}
   done | sort -u`
 
 /** Returns the keepers by their folder. The units of Proxmox and of the system are no applications. */
-export const parseKeepers = (output: string): Map<string, Keeper[]> => {
-  const keepers = new Map<string, Keeper[]>()
+export const parseKeepers = (output: string): Map<string, FolderKeeper[]> => {
+  const keepers = new Map<string, FolderKeeper[]>()
   const rows = output.matchAll(/^bare (container|unit|guest|other) (\S{1,255}) (\/.{1,254})$/gm)
   for (const [, kind, name = '', path = ''] of rows) {
     if (kind === 'unit' && isOfProxmox(name)) continue
-    keepers.set(path, [...(keepers.get(path) ?? []), { kind: kind as Keeper['kind'], name }])
+    keepers.set(path, [...(keepers.get(path) ?? []), { kind: kind as FolderKeeper['kind'], name }])
   }
   return keepers
 }

@@ -1,6 +1,6 @@
 /** The file systems that a node should mount at its boot, and whether it has. No disk is read. */
 import { probeCommand } from '../command.ts'
-import { type Keeper, LIST_KEEPERS, parseKeepers } from './bare-folders.ts'
+import { type FolderKeeper, LIST_KEEPERS, parseKeepers } from './bare-folders.ts'
 
 export type FstabMount = {
   path: string
@@ -11,7 +11,7 @@ export type FstabMount = {
    */
   state: 'mounted' | 'unmounted' | 'absent' | 'unknown' | 'of-unit' | 'idle' | 'off'
   /** These see the bare folder until they are restarted. */
-  keepers?: Keeper[]
+  keepers?: FolderKeeper[]
 }
 
 export const isMissing = ({ state }: FstabMount): boolean =>

@@ -2,7 +2,7 @@
 import { count } from '../../../base/format.ts'
 import { harmless } from '../../../base/sanitize.ts'
 import type { Proxmox } from '../client.ts'
-import { flag, number, type Row, row, rows, text } from '../decode.ts'
+import { flag, number, type ProxmoxRow, row, rows, text } from '../decode.ts'
 import { unlessMissing } from '../decode-strictly.ts'
 import { path } from '../path.ts'
 import { ceph, NO_CEPH } from './health.ts'
@@ -36,7 +36,7 @@ export const nameDaemons = (service: CephService, ids: readonly string[]): strin
   ids.map((id) => `${service}.${harmless(id, 64)}`).join(', ')
 
 /** `active+clean+scrubbing` is clean too. The states lag behind an OSD that has just gone down. */
-const whyUnclean = ({ pgmap, osdmap }: Row): string | undefined => {
+const whyUnclean = ({ pgmap, osdmap }: ProxmoxRow): string | undefined => {
   const down = (number(row(osdmap).num_in_osds) ?? 0) - (number(row(osdmap).num_up_osds) ?? 0)
   if (down > 0) return `Ceph has ${count(down, 'OSD that is', 'OSDs that are')} down`
   const total = number(row(pgmap).num_pgs)

@@ -3,7 +3,7 @@
  * configured, whether it exists or not, and adds each physical card. Only those have `exists`; a virtual
  * one that is up has `active` (pve-common, PVE/Network/Interfaces.pm).
  */
-import { filled, flag, type Row, text } from '../decode.ts'
+import { filled, flag, type ProxmoxRow, text } from '../decode.ts'
 
 export type BridgePorts = {
   /** `missing`: the cards that it names, directly or through a bond or VLAN. */
@@ -20,17 +20,17 @@ const CARD_NAME = /^(?:en[a-z0-9]+|eth\d+|nic\d+)$/
 /** `enx…` is named by its MAC address, and the pinning tool gives `nic0` (man systemd.net-naming-scheme). */
 const BY_PLACE = /^(?:en[ops]\d|enP\d|eth\d)/
 
-const namesOf = ({ iface, altnames }: Row): unknown[] =>
+const namesOf = ({ iface, altnames }: ProxmoxRow): unknown[] =>
   Array.isArray(altnames) ? [iface, ...altnames] : [iface]
 
-const portsOf = (row: Row | undefined): string[] =>
+const portsOf = (row: ProxmoxRow | undefined): string[] =>
   (filled(row?.bridge_ports) ?? filled(row?.slaves) ?? filled(row?.['vlan-raw-device']) ?? '')
     .split(/\s+/)
     .filter(Boolean)
     .map((port) => port.replace(/\.\d+$/, ''))
 
-export const bridgePorts = (rows: readonly Row[]): BridgePorts => {
-  const rowsOf = (name: string): Row[] => rows.filter((row) => namesOf(row).includes(name))
+export const bridgePorts = (rows: readonly ProxmoxRow[]): BridgePorts => {
+  const rowsOf = (name: string): ProxmoxRow[] => rows.filter((row) => namesOf(row).includes(name))
   const cardsBehind = (name: string, above: readonly string[]): string[] => {
     const ports = above.includes(name) ? [] : portsOf(rowsOf(name)[0])
     return ports.length > 0 ? ports.flatMap((port) => cardsBehind(port, [...above, name])) : [name]
@@ -39,7 +39,7 @@ export const bridgePorts = (rows: readonly Row[]): BridgePorts => {
     CARD_NAME.test(name) && !rowsOf(name).some(({ exists, active }) => flag(exists) || flag(active))
 
   const used = new Set<unknown>(rows.flatMap(portsOf))
-  const isUnused = (row: Row): boolean =>
+  const isUnused = (row: ProxmoxRow): boolean =>
     row.type === 'eth' &&
     flag(row.exists) &&
     !flag(row.active) &&

@@ -3,7 +3,7 @@
  * does the work later, in tasks of root@pam (pve-ha-manager PVE/HA/LRM.pm).
  */
 import { type Clock, minutes, seconds, sleep } from '../../../base/clock.ts'
-import type { Outcome, TaskRow, Upid } from '../types.ts'
+import type { TaskRow, Upid, WriteOutcome } from '../types.ts'
 import { parseUpid } from '../upid.ts'
 
 const START = /^(?:qm|vz)start$/
@@ -22,7 +22,7 @@ type Options = {
   signal: AbortSignal
   /** The recent tasks of all nodes, newest first: HA may start a guest on another node. */
   list(): Promise<TaskRow[]>
-  follow(upid: Upid): Promise<Outcome>
+  follow(upid: Upid): Promise<WriteOutcome>
 }
 
 export const isHaRequest = (upid: Upid): boolean => Object.hasOwn(GOALS, parseUpid(upid).type)
@@ -31,7 +31,7 @@ export const isHaRequest = (upid: Upid): boolean => Object.hasOwn(GOALS, parseUp
 export const followHaRequest = async (
   upid: Upid,
   { clock, signal, list, follow }: Options,
-): Promise<Outcome> => {
+): Promise<WriteOutcome> => {
   const request = parseUpid(upid)
   const followed = new Set<Upid>()
   let goal = GOALS[request.type]!

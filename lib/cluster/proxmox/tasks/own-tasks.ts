@@ -3,7 +3,7 @@
 import type { TokenRole } from '../../../base/config/connections.ts'
 import { AppError } from '../../../base/errors.ts'
 import { harmless } from '../../../base/sanitize.ts'
-import type { Outcome, TaskRow, Upid, Write } from '../types.ts'
+import type { TaskRow, Upid, Write, WriteOutcome } from '../types.ts'
 import type { Tasks } from './tasks.ts'
 
 /** `root@pam`, or the id of a token. */
@@ -45,7 +45,7 @@ export const finishOrCancel = async (
   { upid, outcome }: Write,
   signal: AbortSignal,
   role: TokenRole,
-): Promise<Outcome> => {
+): Promise<WriteOutcome> => {
   const cancel = (): void => {
     if (upid && signal.reason instanceof AppError)
       void tasks.stop(upid, { role }).catch(() => undefined)
@@ -60,7 +60,7 @@ export const finishOrCancel = async (
 }
 
 /** `said`: lines of its log. The exit status often names only the command that failed. */
-export const requireSuccess = (outcome: Outcome, said: readonly string[] = []): void => {
+export const requireSuccess = (outcome: WriteOutcome, said: readonly string[] = []): void => {
   if (outcome.result !== 'failed') return
   const reasons = said.filter((line) => !line.includes(outcome.text))
   const status = outcome.text.replace(/command '.*' failed/s, 'a command failed')

@@ -1,7 +1,7 @@
 /** Starts a write. If Proxmox returns a task (UPID), the outcome is the end of that task. */
 
 import type { Method } from '../errors.ts'
-import type { Params } from '../path.ts'
+import type { ProxmoxParams } from '../path.ts'
 import type { CallOptions, Calls } from '../request.ts'
 import type { Write, WriteOptions } from '../types.ts'
 import { isUpid } from '../upid.ts'
@@ -10,7 +10,7 @@ import type { Tasks } from './tasks.ts'
 export type StartWrite = (
   method: Exclude<Method, 'GET'>,
   path: string,
-  params?: Params,
+  params?: ProxmoxParams,
   options?: WriteOptions & Pick<CallOptions, 'node'>,
 ) => Promise<Write>
 

@@ -10,7 +10,7 @@ import { withoutSecrets } from '../../../base/mask/mask.ts'
 import { filled, number, row, rows, sorted, text } from '../decode.ts'
 import { path } from '../path.ts'
 import type { Calls } from '../request.ts'
-import type { LogLine, Outcome, TaskRow, TaskStatus, Upid, WriteOptions } from '../types.ts'
+import type { LogLine, TaskRow, TaskStatus, Upid, WriteOptions, WriteOutcome } from '../types.ts'
 import { isUpid, parseUpid } from '../upid.ts'
 import { followHaRequest, isHaRequest } from './ha-requests.ts'
 
@@ -45,7 +45,7 @@ export type Tasks = {
    */
   stop(upid: Upid, options?: Reading): Promise<void>
   /** Follows a task to its end, and after a request to HA the tasks of HA; always resolves. */
-  follow(upid: Upid, options?: WriteOptions): Promise<Outcome>
+  follow(upid: Upid, options?: WriteOptions): Promise<WriteOutcome>
 }
 
 /** Short tasks are polled often, because somebody is usually watching; long ones less often. */
@@ -130,7 +130,7 @@ export const createTasks = (calls: Calls, clock: Clock, closing: AbortSignal): T
 const isTemporary = (error: AppError) =>
   ['unreachable', 'timeout', 'busy', 'failed'].includes(error.kind)
 
-const unknown = (upid: Upid, why: string): Outcome => ({
+const unknown = (upid: Upid, why: string): WriteOutcome => ({
   result: 'failed',
   upid,
   text: why,
@@ -172,7 +172,7 @@ const outcomeOf = async (
   upid: Upid,
   task: TaskStatus,
   readWarnings: () => Promise<string[]>,
-): Promise<Outcome> => {
+): Promise<WriteOutcome> => {
   const exit = clean(task.exitstatus ?? '').trim()
   if (exit === 'OK') return { result: 'ok', upid }
   if (/^WARNINGS: \d+$/.test(exit))

@@ -1,5 +1,5 @@
 /** Decodes what Proxmox tells of ZFS pools (pve-storage, PVE/API2/Disks/ZFS.pm). Sizes in bytes. */
-import { filled, number, type Row, text } from '../decode.ts'
+import { filled, number, type ProxmoxRow, text } from '../decode.ts'
 import { listOf, needed, objectOf } from '../decode-strictly.ts'
 
 /** `name`: without its folder. */
@@ -51,7 +51,7 @@ export const zfsPools = (data: unknown): ZfsPool[] =>
 /** The API tells details only of pools whose name could be that of a storage (`pve-storage-id`). */
 export const hasStatusInApi = (pool: string): boolean => /^[a-z][\w.-]*[a-z\d]$/i.test(pool)
 
-const leavesOf = (vdev: Row): Row[] =>
+const leavesOf = (vdev: ProxmoxRow): ProxmoxRow[] =>
   vdev.children === undefined ? [vdev] : listOf(vdev.children).flatMap(leavesOf)
 
 /** Proxmox reads a count of `1.2K` as 1.2, which becomes 1200 here. */
@@ -61,7 +61,7 @@ const errorCount = (value: unknown): number => {
 }
 
 /** A disk that is gone has a number as its name, and `was /dev/…` as its message. */
-const diskOf = (r: Row): ZfsDisk => {
+const diskOf = (r: ProxmoxRow): ZfsDisk => {
   const path = /^was (\S+)/.exec(text(r.msg) ?? '')?.[1] ?? needed(filled(r.name), 'name')
   return {
     name: path.replace(/^.*\//, ''),

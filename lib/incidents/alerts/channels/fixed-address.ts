@@ -4,7 +4,7 @@ import { request as overHttps } from 'node:https'
 import { isIP, type LookupFunction } from 'node:net'
 import { text } from 'node:stream/consumers'
 
-export type Answer = Pick<Response, 'ok' | 'status' | 'headers' | 'text'>
+export type ChannelResponse = Pick<Response, 'ok' | 'status' | 'headers' | 'text'>
 type Request = {
   method: string
   headers: Record<string, string>
@@ -21,7 +21,11 @@ export const createFixedLookup =
   }
 
 /** Stands in for `fetch`, which cannot be given an address. Of the headers, only Retry-After is kept. */
-export const fetchAt = async (address: string, url: URL, request: Request): Promise<Answer> => {
+export const fetchAt = async (
+  address: string,
+  url: URL,
+  request: Request,
+): Promise<ChannelResponse> => {
   const { method, body, signal } = request
   const headers = { 'user-agent': 'node', ...request.headers }
   const send = url.protocol === 'https:' ? overHttps : overHttp

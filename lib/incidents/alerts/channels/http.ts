@@ -5,7 +5,7 @@ import { percentDecoded } from '../../../base/mask/forms.ts'
 import { withoutSecrets } from '../../../base/mask/mask.ts'
 import { harmless } from '../../../base/sanitize.ts'
 import { type ChannelServices, DeliveryError, type Post } from '../types.ts'
-import { type Answer, fetchAt } from './fixed-address.ts'
+import { type ChannelResponse, fetchAt } from './fixed-address.ts'
 
 const TIMEOUT_MS = seconds(10)
 const MAX_BYTES = 20_000
@@ -27,7 +27,7 @@ export const postJson = async (
   const end = () => ended.abort(signals.find((one) => one?.aborted)?.reason)
   for (const one of signals) one?.addEventListener('abort', end)
   if (post.signal?.aborted) end()
-  let answer: Answer
+  let answer: ChannelResponse
   let whole: string
   try {
     const { address, login } = splitLogin(url)

@@ -6,10 +6,10 @@
 import { minutes, seconds } from '../../../base/clock.ts'
 import { parseMailAddress } from '../../../base/input/values.ts'
 import {
+  type AlertMessage,
   type ChannelSettings,
   type ChannelType,
   DeliveryError,
-  type Message,
   PartialDelivery,
 } from '../types.ts'
 
@@ -87,10 +87,10 @@ export const mail: ChannelType = {
 }
 
 /** Mail programs show mails that refer to the same id as one thread (RFC 5322, 3.6.4). */
-const threadOf = ({ incident }: Message, { from }: ChannelSettings) =>
+const threadOf = ({ incident }: AlertMessage, { from }: ChannelSettings) =>
   incident === undefined ? {} : { references: `<incident-${incident}.${parseMailAddress(from!)}>` }
 
-const textOf = ({ text, url, stopUrl }: Message): string =>
+const textOf = ({ text, url, stopUrl }: AlertMessage): string =>
   [text, url, stopUrl && `Stop everything that Jarvis does: ${stopUrl}`]
     .filter(Boolean)
     .join('\n\n')

@@ -10,7 +10,7 @@ import { messageOf } from '../../../base/errors.ts'
 import { exportsOf } from '../../../base/exports-of.ts'
 import { withoutSecrets } from '../../../base/mask/mask.ts'
 import { harmless } from '../../../base/sanitize.ts'
-import { type ChannelType, DeliveryError, type Message } from '../types.ts'
+import { type AlertMessage, type ChannelType, DeliveryError } from '../types.ts'
 import { cutBytes } from './cut.ts'
 import { createFixedLookup } from './fixed-address.ts'
 import { hostnameOf } from './http.ts'
@@ -73,7 +73,15 @@ export const push: ChannelType = {
  * By its tag, a later message about an incident takes the place of the one before. The header `Topic`
  * would do the same at the push service, but Apple refuses messages because of it.
  */
-const payloadOf = ({ subject, text, url, button, refusal, stopUrl, incident }: Message): string =>
+const payloadOf = ({
+  subject,
+  text,
+  url,
+  button,
+  refusal,
+  stopUrl,
+  incident,
+}: AlertMessage): string =>
   JSON.stringify({
     title: subject.slice(0, 200),
     body: cutBytes(text, MAX_TEXT_BYTES),

@@ -1,5 +1,5 @@
 /** Every kind of channel. Forms, the API, masking, doctor and the manual follow from this list. */
-import type { ChannelSettings, ChannelType, Topic } from '../types.ts'
+import type { AlertTopic, ChannelSettings, ChannelType } from '../types.ts'
 import { apprise } from './apprise.ts'
 import { gotify } from './gotify.ts'
 import { mail } from './mail.ts'
@@ -31,7 +31,7 @@ export const unknownKind = (kind: string): string =>
   `This version of Jarvis does not know the kind "${kind}". Upgrade Jarvis, or remove the channel.`
 
 /** What a new channel gets. Other warnings are in the daily report. */
-export const firstTopics = (kind: string): Topic[] => [
+export const firstTopics = (kind: string): AlertTopic[] => [
   ...(['critical', 'failure', 'over', 'approval', 'report'] as const),
   ...(typeOf(kind)?.takesLongMessages ? (['session', 'projects'] as const) : []),
 ]

@@ -1,12 +1,12 @@
 /** Sends one message by the definition of its channel, and keeps the secrets out of errors. */
 import { withoutSecrets } from '../../../base/mask/mask.ts'
-import { type ChannelType, DeliveryError, type Message, type Sending } from '../types.ts'
+import { type AlertMessage, type ChannelType, DeliveryError, type Sending } from '../types.ts'
 import { postJson } from './http.ts'
 
 /** Throws `DeliveryError`. */
 export const sendBy = async (
   type: ChannelType,
-  message: Message,
+  message: AlertMessage,
   given: Omit<Sending, 'post'>,
 ): Promise<void> => {
   const { settings, secret } = given

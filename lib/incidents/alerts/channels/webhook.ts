@@ -1,7 +1,7 @@
 /** A webhook: Discord and Slack get their own form, every other address gets all fields as JSON. */
 
 import { randomUUID } from 'node:crypto'
-import type { ChannelType, Message } from '../types.ts'
+import type { AlertMessage, ChannelType } from '../types.ts'
 import { cut } from './cut.ts'
 import { hostnameOf, urlMistake } from './http.ts'
 
@@ -26,7 +26,7 @@ const MAX_LENGTH = 1900
 const DISCORD_MARKUP = /[\\`*_~|[\]<>@#]/g
 
 /** Texts contain names from the cluster: a guest may be called @everyone, or look like a link. */
-export const bodyFor = (host: string, message: Message): object => {
+export const bodyFor = (host: string, message: AlertMessage): object => {
   const { subject, text, url, parts } = message
   const lines = (escaped: (text: string) => string) =>
     [cut(escaped([subject, text].filter(Boolean).join('\n')), MAX_LENGTH - (url?.length ?? 0)), url]
@@ -46,7 +46,7 @@ export const bodyFor = (host: string, message: Message): object => {
 }
 
 /** A message that is not stored is sent only once, so that any id will do. */
-const fieldsOf = (message: Message): object => {
+const fieldsOf = (message: AlertMessage): object => {
   const { messageId: id = randomUUID(), topic, severity, subject, text, url } = message
   const { incident, kind, object, problem } = message
   const closed = (topic === 'over' && message.isClosed) || undefined

@@ -2,7 +2,7 @@
 
 import { minutes, seconds } from '../../../base/clock.ts'
 import { maskOutput } from '../../../base/mask/file.ts'
-import type { ExaminedService, Inside, LogLine } from '../../../cluster/inside/types.ts'
+import type { ExaminedService, FoldedLogLine, Inside } from '../../../cluster/inside/types.ts'
 import { classifyLine, type Flaw, type FlawKind } from './flaws.ts'
 import { findSubject, quoteLine } from './log-text.ts'
 
@@ -45,10 +45,10 @@ const OF_THE_SYSTEM =
 /** True if the service itself calls the line a note or a warning. */
 export const isMinorLine = (text: string): boolean => MINOR.test(text) || WARNING.test(text)
 
-type Rated = LogLine & { kind: FlawKind | undefined; isNew: boolean; score: number }
+type Rated = FoldedLogLine & { kind: FlawKind | undefined; isNew: boolean; score: number }
 
 /** What the service also logged while it worked is rarely the cause, however alarming it sounds. */
-const rate = (line: LogLine, workedAt: number): Rated => {
+const rate = (line: FoldedLogLine, workedAt: number): Rated => {
   const { text, firstAt = Number.POSITIVE_INFINITY } = line
   const [kind, isNew] = [classifyLine(text), firstAt > workedAt - LOOK_MS]
   if (!kind && (MINOR.test(text) || !(FATAL.test(text) || ERROR.test(text))))

@@ -22,7 +22,7 @@ import {
   type ScriptCall,
 } from '../../../cluster/machine.ts'
 import type { Ssh } from '../../../cluster/ssh/ssh.ts'
-import type { Answer } from './types.ts'
+import type { InsideAnswer } from './types.ts'
 
 const NO_PROGRAM = 69
 
@@ -110,7 +110,7 @@ $enter perl -MIO::Socket::INET -e '
   print "refused";' "$@"`,
 )
 
-export type Question = {
+export type InsideQuestion = {
   check: Check
   /** In place of that of the check, as for a service behind a proxy. */
   port?: number | undefined
@@ -122,7 +122,7 @@ export type Question = {
 }
 
 /** `no-program`: a VM has no curl or Perl. Undefined: the guest could not be entered. */
-type Reply = Answer | 'no-program' | undefined
+type Reply = InsideAnswer | 'no-program' | undefined
 
 type Asking = { ssh: Pick<Ssh, 'exec'>; guest: Machine; signal: AbortSignal }
 
@@ -146,7 +146,7 @@ const run = async (
   return code === NO_PROGRAM ? undefined : stdout
 }
 
-const addressesFor = ({ address }: Question): string[] =>
+const addressesFor = ({ address }: InsideQuestion): string[] =>
   address && isIPv4(address) ? [address, '127.0.0.1'] : ['127.0.0.1']
 
 /** What a check sends stays off the command line of a node, so a refusal is an answer too. */
@@ -171,7 +171,7 @@ const hasWrongPage = async (output: string, check: Check): Promise<boolean> => {
   )
 }
 
-const askHttp = async (asking: Asking, question: Question): Promise<Reply> => {
+const askHttp = async (asking: Asking, question: InsideQuestion): Promise<Reply> => {
   const { check, port, limitS, isExact } = question
   const isPlain = !isExact && (sendsSecrets(check) || port !== undefined)
   const keyword = isPlain || check.invertKeyword ? '' : (check.keyword ?? '')
@@ -211,7 +211,7 @@ const dnsQuery = (name: string): string => {
   return `4a5601000001000000000000${Buffer.from(encoded, 'latin1').toString('hex')}0000010001`
 }
 
-const PORT_ANSWERS = new Map<string, Answer['is']>([
+const PORT_ANSWERS = new Map<string, InsideAnswer['is']>([
   ['open', 'passes'],
   ['rcode 0', 'passes'],
   ['silent', 'silent'],
@@ -219,7 +219,7 @@ const PORT_ANSWERS = new Map<string, Answer['is']>([
   ['closed', 'broken'],
 ])
 
-const askPort = async (asking: Asking, question: Question): Promise<Reply> => {
+const askPort = async (asking: Asking, question: InsideQuestion): Promise<Reply> => {
   const { check, port = check.port } = question
   const limitS = Math.min(question.limitS, 5)
   const args = [
@@ -239,7 +239,7 @@ const askPort = async (asking: Asking, question: Question): Promise<Reply> => {
 }
 
 /** A server that asks for patience is judged like a page with the status 503. */
-const PROTOCOL_ANSWERS: Record<Readiness, Answer> = {
+const PROTOCOL_ANSWERS: Record<Readiness, InsideAnswer> = {
   ready: { is: 'passes' },
   locked: { is: 'passes' },
   barred: { is: 'passes' },
@@ -256,7 +256,7 @@ const toHex = (bytes: string): string => Buffer.from(bytes, 'latin1').toString('
 
 const askProtocol = async (
   asking: Asking,
-  question: Question,
+  question: InsideQuestion,
   dialogue: Dialogue,
 ): Promise<Reply> => {
   const { check, port = check.port } = question
@@ -274,7 +274,7 @@ const askProtocol = async (
 }
 
 /** Throws like `Ssh.exec`. */
-export const askInside = (asking: Asking, question: Question): Promise<Reply> => {
+export const askInside = (asking: Asking, question: InsideQuestion): Promise<Reply> => {
   const { type, protocol } = question.check
   if (protocol) return askProtocol(asking, question, DIALOGUES[protocol])
   return (type === 'http' ? askHttp : askPort)(asking, question)

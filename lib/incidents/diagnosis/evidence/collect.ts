@@ -6,7 +6,7 @@ import { nameOf } from '../../../base/sanitize.ts'
 import { machineOf } from '../../../cluster/checks/define.ts'
 import type { CheckState } from '../../../cluster/checks/types.ts'
 import { failedUnits, isMissed, mayBeStopped } from '../../../cluster/inside/faults.ts'
-import type { Owner } from '../../../cluster/inside/types.ts'
+import type { ServiceOwner } from '../../../cluster/inside/types.ts'
 import { machineKey } from '../../../cluster/machine.ts'
 import { findAddress, type MachineState, nameMachine } from '../../../cluster/state/machines.ts'
 import type { GuestState } from '../../../cluster/state/types.ts'
@@ -21,7 +21,7 @@ import { guestOf, isOfSameOutage, ownObjectOf, SAME_OUTAGE_MS } from './failing-
 import { guessNeeds } from './guessed-needs.ts'
 import { listNeedStates } from './need-states.ts'
 import { isSameService, parentIn, serviceOf, stalledIn } from './target.ts'
-import type { Evidence, ReverseProxy } from './types.ts'
+import type { OutageEvidence, ReverseProxy } from './types.ts'
 
 const addressOf = ({ check, last }: CheckState): string | undefined => last?.address ?? check.host
 
@@ -105,12 +105,12 @@ const proxyOf = (state: CheckState, scene: OutageScene): ReverseProxy | undefine
 }
 
 /** The id of the problem that a failed unit or container has if no check watches it. */
-export const problemOfService = ({ kind, name }: Owner, guest: MachineState): string =>
+export const problemOfService = ({ kind, name }: ServiceOwner, guest: MachineState): string =>
   `${nameKind(kind, guest)} ${machineKey(guest)} ${name}`
 
 /** What has a page of its own is rarely something that a neighbour waits for. */
 const isApplication = (
-  service: Owner,
+  service: ServiceOwner,
   guest: MachineState | undefined,
   scene: OutageScene,
 ): boolean =>
@@ -126,7 +126,7 @@ export const failedServicesIn = (
   guest: MachineState,
   state: CheckState,
   scene: OutageScene,
-): Owner[] => {
+): ServiceOwner[] => {
   const inside = scene.inside?.(machineKey(guest))
   if (!inside) return []
   const units = failedUnits(inside, guest.kind).filter(
@@ -134,7 +134,7 @@ export const failedServicesIn = (
   )
   const own = serviceOf(state)
   const containers = (inside.containers ?? []).filter((one) => {
-    const service: Owner = { kind: 'container', name: one.name }
+    const service: ServiceOwner = { kind: 'container', name: one.name }
     const isPeer = isInSameProject(inside, service, own)
     // The containers of two Compose projects rarely need each other.
     if (!isPeer && one.name !== own?.name && one.member?.project && findProject(inside, own))
@@ -142,9 +142,9 @@ export const failedServicesIn = (
     const hasEnded = isMissed(one) && (one.end?.at ?? 0) <= state.since + END_KNOWN_MS
     return hasEnded || (isPeer && one.isLooping && !isApplication(service, guest, scene))
   })
-  const failed: Owner[] = [
-    ...units.map(({ name }): Owner => ({ kind: 'unit', name })),
-    ...containers.map(({ name }): Owner => ({ kind: 'container', name })),
+  const failed: ServiceOwner[] = [
+    ...units.map(({ name }): ServiceOwner => ({ kind: 'unit', name })),
+    ...containers.map(({ name }): ServiceOwner => ({ kind: 'container', name })),
   ]
   return failed.filter((service) => {
     const watcher = checksOf(guest, scene).find((one) => isSameService(serviceOf(one), service))
@@ -154,7 +154,7 @@ export const failedServicesIn = (
   })
 }
 
-const stalledParentOf = (state: CheckState, scene: OutageScene): Owner[] => {
+const stalledParentOf = (state: CheckState, scene: OutageScene): ServiceOwner[] => {
   const parent = parentIn(scene.checks ?? [], state)
   const inside = parent && scene.inside?.(ownObjectOf(parent))
   return parent ? stalledIn(inside).filter((one) => isSameService(one, serviceOf(parent))) : []
@@ -164,7 +164,11 @@ const isSilent = ({ status, last }: CheckState): boolean =>
   status === 'down' && (last?.code === 'timeout' || last?.code === 'unreachable')
 
 /** A check that goes through a proxy has never passed at the address of its guest, so it cannot lose that. */
-const findMove = (state: CheckState, guest: GuestState, scene: OutageScene): Evidence['move'] => {
+const findMove = (
+  state: CheckState,
+  guest: GuestState,
+  scene: OutageScene,
+): OutageEvidence['move'] => {
   const { guestAddress: from } = state
   const usesDhcp = scene.hardwareOf?.(guest.vmid)?.addresses.length === 0
   if (!from || !isIPv4(from) || !usesDhcp || addressOf(state) !== from) return undefined
@@ -173,7 +177,7 @@ const findMove = (state: CheckState, guest: GuestState, scene: OutageScene): Evi
   return to && to !== from ? { from, to } : undefined
 }
 
-export const evidenceFor = (state: CheckState, scene: OutageScene): Evidence => {
+export const evidenceFor = (state: CheckState, scene: OutageScene): OutageEvidence => {
   const guest = guestOf(state, scene)
   const look = guest && scene.inside?.(machineKey(guest))
   const inside = look && !look.isFromAgent && look.at >= state.since ? look : undefined
@@ -224,7 +228,7 @@ export const diagnosisOf = (state: CheckState, scene: OutageScene): Diagnosis | 
 
 /** Lists the checks that are down because they need this service. */
 export const listDependents = (
-  service: Owner,
+  service: ServiceOwner,
   guest: MachineState,
   scene: OutageScene,
 ): CheckState[] =>

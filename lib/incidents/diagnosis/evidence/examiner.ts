@@ -6,7 +6,7 @@ import { keyOf } from '../../../base/keys.ts'
 import type { Log } from '../../../base/log.ts'
 import { machineOf } from '../../../cluster/checks/define.ts'
 import type { CheckState } from '../../../cluster/checks/types.ts'
-import type { Inside, Insides, Owner } from '../../../cluster/inside/types.ts'
+import type { Inside, Insides, ServiceOwner } from '../../../cluster/inside/types.ts'
 import { machineKey } from '../../../cluster/machine.ts'
 import type { Vmid } from '../../../cluster/proxmox/types.ts'
 import type { Ssh } from '../../../cluster/ssh/ssh.ts'
@@ -25,8 +25,8 @@ import {
   isSameNeed,
   listNeeds,
   locateService,
-  type Need,
   selectNeedsOfStart,
+  type TiedService,
 } from './needed.ts'
 import { hasMovedData, hasProgressedBetween, isFrozen, streakOf } from './samples.ts'
 import {
@@ -40,7 +40,7 @@ import {
   servicesIn,
   stalledIn,
 } from './target.ts'
-import type { Answer, Examination, Sample } from './types.ts'
+import type { CheckSample, Examination, InsideAnswer } from './types.ts'
 
 export type Examiner = {
   /** By the name of the check. Undefined until its present outage has been examined. */
@@ -101,7 +101,7 @@ const wasAnswered = ({ last }: CheckState): boolean =>
 const isTimedOut = ({ last }: CheckState): boolean => last?.code === 'timeout'
 
 /** Lists the applications behind the web servers among `checked`, what these need, and all that listens. */
-const listNeighbours = (inside: Inside, checked: readonly Owner[]): Owner[] => {
+const listNeighbours = (inside: Inside, checked: readonly ServiceOwner[]): ServiceOwner[] => {
   const behind = checked.flatMap((service) => findApplicationBehind(inside, service) ?? [])
   const needed = [...checked, ...behind].flatMap((service) => listNeeded(inside, service))
   return distinct([...behind, ...needed, ...servicesIn(inside)])
@@ -111,7 +111,7 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
   const { clock, log, ssh, insides, snapshot } = options
   const records = new Map<string, Entry>()
   /** By check: what its service needs. */
-  const needs = new Map<string, Need[]>()
+  const needs = new Map<string, TiedService[]>()
   const triedAt = new Map<string, number>()
   const lookMs = new Map<string, number>()
   const running = new Map<string, string>()
@@ -136,20 +136,20 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
     states.filter(isTimedOut).flatMap((state) => parentIn(options.checks(), state) ?? [])
 
   /** A service that fails again after a restart within its outage is no longer taken for a migration. */
-  const listWorkers = (state: CheckState, inside: Inside): Need[] =>
+  const listWorkers = (state: CheckState, inside: Inside): TiedService[] =>
     records.get(state.check.name)?.restarts
       ? []
       : selectNeedsOfStart(state, needs.get(state.check.name) ?? [], inside)
 
   /** Lists the services of the failing checks of a guest, then the others that they may wait for. */
-  const listSuspects = (key: string): Owner[] => {
+  const listSuspects = (key: string): ServiceOwner[] => {
     const states = listFailingIn(key)
     const parents = listSilentParents(listFailing()).filter(({ check }) => machineOf(check) === key)
     const inside = states.length > 0 ? insides.of(key) : undefined
     const checked = [...states, ...parents].flatMap((state) => serviceOf(state) ?? [])
     const cutOff = checked
       .flatMap((service) => (inside ? listCutOff(inside, service) : []))
-      .map(({ name }): Owner => ({ kind: 'container', name }))
+      .map(({ name }): ServiceOwner => ({ kind: 'container', name }))
     const others = [...cutOff, ...(inside ? listNeighbours(inside, checked) : [])].filter(
       (service) => !checked.some((one) => isSameService(one, service)),
     )
@@ -173,7 +173,7 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
   ) => {
     const { check } = state
     const asking = { ssh, guest, signal: closing.signal }
-    let best: { port: number | undefined; answer: Answer | undefined } = {
+    let best: { port: number | undefined; answer: InsideAnswer | undefined } = {
       port: undefined,
       answer: undefined,
     }
@@ -197,7 +197,7 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
     guest: MachineState,
     state: CheckState,
     inside: Inside,
-  ): Promise<Sample> => {
+  ): Promise<CheckSample> => {
     const service = serviceOf(state)
     const examined = examinedIn(inside, service)
     const stalled = [
@@ -208,7 +208,7 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
         ),
       ),
     ].filter((one) => !isSameService(one, service))
-    const sample: Sample = {
+    const sample: CheckSample = {
       at: inside.at,
       service: examined,
       isLooping: service && diagnoseState(service, inside)?.reason === 'crash-loop',
@@ -238,7 +238,7 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
     return { ...sample, isListening: true, ...(await ask(guest, state, ports, limitS)) }
   }
 
-  const record = (state: CheckState, sample: Sample): void => {
+  const record = (state: CheckState, sample: CheckSample): void => {
     const known = records.get(state.check.name)
     const before = known?.since === state.since ? known : undefined
     const last = before?.samples.at(-1)

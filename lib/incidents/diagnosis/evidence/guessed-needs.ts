@@ -11,7 +11,7 @@ import type { OutageScene } from '../scene.ts'
 import { guestOf, ownObjectOf } from './failing-checks.ts'
 import { listUsedPorts } from './needed.ts'
 import { isSameService, parentIn, serviceOf } from './target.ts'
-import type { Evidence } from './types.ts'
+import type { OutageEvidence } from './types.ts'
 
 /** Checks that run once a minute see one outage within this time. */
 const TOGETHER_MS = minutes(2)
@@ -83,7 +83,7 @@ const findLastDiagnosis = (state: CheckState, scene: OutageScene): Diagnosis | u
 export const guessNeeds = (
   state: CheckState,
   scene: OutageScene,
-): Pick<Evidence, 'suspectedNeed' | 'needBackAt'> => {
+): Pick<OutageEvidence, 'suspectedNeed' | 'needBackAt'> => {
   const { checks = [] } = scene
   const guest = guestOf(state, scene)
   const servers = guest ? listServers(guest, scene) : []

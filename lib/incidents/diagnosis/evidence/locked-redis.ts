@@ -2,9 +2,9 @@
 import { type Clock, minutes, seconds } from '../../../base/clock.ts'
 import { DIALOGUES, REDIS_WRITE, type Readiness } from '../../../cluster/checks/protocols.ts'
 import { RESULTS } from '../../../cluster/checks/run/tcp.ts'
-import type { Check, Result } from '../../../cluster/checks/types.ts'
+import type { Check, CheckResult } from '../../../cluster/checks/types.ts'
 import { FIND_REDIS_PASSWORD } from '../../../cluster/inside/redis-password.ts'
-import type { Owner } from '../../../cluster/inside/types.ts'
+import type { ServiceOwner } from '../../../cluster/inside/types.ts'
 import { guestScript, type Machine, runOn } from '../../../cluster/machine.ts'
 import type { Ssh } from '../../../cluster/ssh/ssh.ts'
 
@@ -19,7 +19,7 @@ const FIRST_WORDS = "2>/dev/null | head -n 1 | cut -d ' ' -f 1-5"
  * Both scripts take the service, the address, the port and the command. They print the first words of the answer,
  * or nothing without a password or a client. An address that the machine no longer has never gets the password.
  */
-const WRITE_TO_REDIS: Record<Owner['kind'], string> = {
+const WRITE_TO_REDIS: Record<ServiceOwner['kind'], string> = {
   unit: guestScript(
     'write-to-redis',
     `unit=$1 address=$2; shift 2
@@ -45,7 +45,7 @@ REDISCLI_AUTH=$password timeout 6 docker exec -e REDISCLI_AUTH -- "$name" sh -c 
 export type RedisPlace = {
   ssh: Pick<Ssh, 'exec'>
   machine: Machine
-  service: Owner
+  service: ServiceOwner
   /** A unit may listen only on this address of its machine. */
   address: string
 }
@@ -66,7 +66,7 @@ const tryWrite = async (check: Check, place: RedisPlace): Promise<Readiness> => 
 export const createLockedRedis = (
   clock: Pick<Clock, 'monotonic'>,
   locate: (check: Check) => RedisPlace | undefined,
-): ((check: Check, outside: Result) => Promise<Result>) => {
+): ((check: Check, outside: CheckResult) => Promise<CheckResult>) => {
   const known = new WeakMap<Check, { readiness: Readiness; at: number }>()
   return async (check, outside) => {
     const place = outside.isLocked ? locate(check) : undefined

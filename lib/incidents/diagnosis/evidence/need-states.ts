@@ -4,11 +4,11 @@ import { nameOf } from '../../../base/sanitize.ts'
 import { machineOf } from '../../../cluster/checks/define.ts'
 import type { CheckState } from '../../../cluster/checks/types.ts'
 import { isWhollyFrozen } from '../../../cluster/inside/quiet-failures.ts'
-import type { Owner } from '../../../cluster/inside/types.ts'
+import type { ServiceOwner } from '../../../cluster/inside/types.ts'
 import { findMachine, namePlace } from '../../../cluster/state/machines.ts'
 import { isStore } from '../needs.ts'
 import type { OutageScene } from '../scene.ts'
-import { isSameNeed, listNeeds, type Site } from './needed.ts'
+import { isSameNeed, listNeeds, type OutageSite } from './needed.ts'
 import { examinedIn, isSameService, serviceOf } from './target.ts'
 import type { NeedState } from './types.ts'
 
@@ -18,7 +18,7 @@ const toSite = ({
   addressOf,
   checks = [],
   snapshot,
-}: OutageScene): Site => ({
+}: OutageScene): OutageSite => ({
   insideOf: (key) => inside?.(key),
   connectionsOf,
   addressOf,
@@ -28,7 +28,7 @@ const toSite = ({
 
 export const listChecksOf = (
   machine: string,
-  service: Owner,
+  service: ServiceOwner,
   { checks = [] }: OutageScene,
 ): CheckState[] =>
   checks.filter((one) => machineOf(one.check) === machine && isSameService(serviceOf(one), service))
@@ -45,7 +45,11 @@ export const listNeedStates = (state: CheckState, scene: OutageScene): NeedState
   })
 
 /** True if a restart of this database would interrupt an application that works. One that is frozen serves nobody. */
-export const hasWorkingClients = (machine: string, service: Owner, scene: OutageScene): boolean => {
+export const hasWorkingClients = (
+  machine: string,
+  service: ServiceOwner,
+  scene: OutageScene,
+): boolean => {
   const examined = examinedIn(scene.inside?.(machine), service)
   if (!isStore(service) || (examined && isWhollyFrozen(examined))) return false
   return (scene.checks ?? [])

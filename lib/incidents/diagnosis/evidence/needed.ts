@@ -7,7 +7,7 @@ import { isWebServer } from '../../../cluster/checks/names.ts'
 import { mayBeHttp } from '../../../cluster/checks/proposals.ts'
 import type { CheckState } from '../../../cluster/checks/types.ts'
 import { hasFixedAddress } from '../../../cluster/inside/memory.ts'
-import type { Connection, Inside, Insides, Owner } from '../../../cluster/inside/types.ts'
+import type { Connection, Inside, Insides, ServiceOwner } from '../../../cluster/inside/types.ts'
 import { machineKey } from '../../../cluster/machine.ts'
 import type { Vmid } from '../../../cluster/proxmox/types.ts'
 import {
@@ -19,17 +19,17 @@ import {
 import { findError } from '../errors/decisive-line.ts'
 import { findApplicationBehind, findProject, isStore, listNeeded } from '../needs.ts'
 import { examinedIn, isSameService, isSurelyBefore, parentIn, serviceOf } from './target.ts'
-import type { Tie } from './types.ts'
+import type { ServiceTie } from './types.ts'
 
-export type Need = { machine: string; service: Owner; tie: Tie }
+export type TiedService = { machine: string; service: ServiceOwner; tie: ServiceTie }
 
-export type Network = {
+export type OutageNetwork = {
   snapshot: Machines
   addressOf?: ((vmid: Vmid) => string | undefined) | undefined
   connectionsOf?: Insides['connectionsOf'] | undefined
 }
 
-const findAddressOf = (machine: string, network: Network): string | undefined =>
+const findAddressOf = (machine: string, network: OutageNetwork): string | undefined =>
   findAddress(findMachine(network.snapshot, machine), network)
 
 /** An admin who is logged in is no need. */
@@ -39,7 +39,7 @@ const LONGEST_START_MS = hours(6)
 const MOST_NEEDS = 4
 
 /** Lists the ports of a server to which a client has been connected, as either of the two machines has shown. */
-export const listUsedPorts = (client: string, server: string, network: Network): number[] => {
+export const listUsedPorts = (client: string, server: string, network: OutageNetwork): number[] => {
   const listPorts = (machine: string, direction: 'to' | 'from', other: string): number[] =>
     (network.connectionsOf?.(machine) ?? [])
       .filter((one) => one.direction === direction && one.address === findAddressOf(other, network))
@@ -49,12 +49,12 @@ export const listUsedPorts = (client: string, server: string, network: Network):
   return [...listPorts(client, 'to', server), ...listPorts(server, 'from', client)]
 }
 
-export type Site = Network & {
+export type OutageSite = OutageNetwork & {
   insideOf: Insides['of']
   checks: readonly CheckState[]
 }
 
-type Placed = Pick<Need, 'machine' | 'service'>
+type Placed = Pick<TiedService, 'machine' | 'service'>
 
 export const isSameNeed = (a: Placed, b: Placed | undefined): boolean =>
   a.machine === b?.machine && isSameService(a.service, b.service)
@@ -65,10 +65,15 @@ export const locateService = (state: CheckState): Placed | undefined => {
   return service && machine ? { machine, service } : undefined
 }
 
-const toOwner = ({ kind, name }: Owner): Owner => ({ kind, name })
+const toOwner = ({ kind, name }: ServiceOwner): ServiceOwner => ({ kind, name })
 
 /** Finds what listens at an address, or did so while all was well. */
-const findServer = (from: string, address: string, port: number, site: Site): Need[] => {
+const findServer = (
+  from: string,
+  address: string,
+  port: number,
+  site: OutageSite,
+): TiedService[] => {
   const isLocal = address === 'localhost' || address.startsWith('127.')
   const known = listMachines(site.snapshot)
     .map(machineKey)
@@ -83,7 +88,7 @@ const findServer = (from: string, address: string, port: number, site: Site): Ne
  * Monitors and dashboards ask every web page, so only a web server needs a page that its guest has briefly asked.
  * A node runs unrelated applications and Proxmox itself, so a connection there counts only for its known client.
  */
-const listConnected = ({ machine, service }: Placed, site: Site): Need[] => {
+const listConnected = ({ machine, service }: Placed, site: OutageSite): TiedService[] => {
   const counts = (one: Connection): boolean => {
     if (one.client) return isSameService(one.client, service)
     if (isKeyOf('node', machine) || isStore(service)) return false
@@ -104,7 +109,11 @@ const listConnected = ({ machine, service }: Placed, site: Site): Need[] => {
   return needs
 }
 
-const listNamedInLog = ({ machine, service }: Placed, inside: Inside, site: Site): Need[] => {
+const listNamedInLog = (
+  { machine, service }: Placed,
+  inside: Inside,
+  site: OutageSite,
+): TiedService[] => {
   const { kind, subject } = findError(examinedIn(inside, service), inside)?.flaw ?? {}
   if (kind !== 'no-connection' || !subject) return []
   const server = inside.servers?.find(({ sockets }) => sockets.includes(subject))
@@ -113,7 +122,7 @@ const listNamedInLog = ({ machine, service }: Placed, inside: Inside, site: Site
   return findServer(machine, address, Number(port), site)
 }
 
-const listDirectNeeds = (client: Placed, site: Site): Need[] => {
+const listDirectNeeds = (client: Placed, site: OutageSite): TiedService[] => {
   const { machine, service } = client
   const inside = site.insideOf(machine)
   if (!inside) return []
@@ -126,16 +135,16 @@ const listDirectNeeds = (client: Placed, site: Site): Need[] => {
   if (behind) declared.push(behind)
   return [
     ...listNamedInLog(client, inside, site),
-    ...declared.map((one): Need => ({ machine, service: one, tie: 'declared' })),
+    ...declared.map((one): TiedService => ({ machine, service: one, tie: 'declared' })),
     ...listConnected(client, site),
   ]
 }
 
 /** Unix sockets and Docker's networks do not show who uses them. What has a checked page of its own is rarely needed. */
-const listBeside = ({ machine, service }: Placed, site: Site): Need[] => {
+const listBeside = ({ machine, service }: Placed, site: OutageSite): TiedService[] => {
   const inside = site.insideOf(machine)
   if (!inside || isStore(service)) return []
-  const hasPage = (server: Owner): boolean =>
+  const hasPage = (server: ServiceOwner): boolean =>
     site.checks.some(
       (one) =>
         one.check.type === 'http' && isSameNeed({ machine, service: server }, locateService(one)),
@@ -152,11 +161,11 @@ const listBeside = ({ machine, service }: Placed, site: Site): Need[] => {
 const MOST_FOLLOWED = 12
 
 /** Lists what the service of a check needs, and then what those services need. Each appears once, so circles end. */
-export const listNeeds = (state: CheckState, site: Site): Need[] => {
+export const listNeeds = (state: CheckState, site: OutageSite): TiedService[] => {
   const own = locateService(state)
   if (!own) return []
-  const needs: Need[] = []
-  const add = (found: readonly Need[]): void => {
+  const needs: TiedService[] = []
+  const add = (found: readonly TiedService[]): void => {
     for (const need of found) {
       const isKnown = [own, ...needs].some((one) => isSameNeed(one, need))
       if (!isKnown && needs.length < MOST_FOLLOWED) needs.push(need)
@@ -174,9 +183,9 @@ export const listNeeds = (state: CheckState, site: Site): Need[] => {
 /** Selects the needs that may do the work of a starting service, as a database does during a migration. */
 export const selectNeedsOfStart = (
   state: CheckState,
-  needs: readonly Need[],
+  needs: readonly TiedService[],
   inside: Inside,
-): Need[] => {
+): TiedService[] => {
   const { startedAt = 0 } = examinedIn(inside, serviceOf(state)) ?? {}
   const hasWorked = isSurelyBefore(startedAt, state.passedAt ?? 0, inside)
   if (hasWorked || inside.at - startedAt > LONGEST_START_MS) return []
@@ -187,7 +196,7 @@ export const selectNeedsOfStart = (
 
 /** The totals that the needed services have read and written, by machine and name. */
 export const countNeedBytes = (
-  needs: readonly Need[],
+  needs: readonly TiedService[],
   insideOf: Insides['of'],
 ): Map<string, number | undefined> =>
   new Map(

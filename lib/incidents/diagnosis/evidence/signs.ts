@@ -2,12 +2,12 @@
 
 import { isWithin } from '../../../base/clock.ts'
 import { describeLacks } from '../needs.ts'
-import type { Signs } from '../record.ts'
+import type { FailureSigns } from '../record.ts'
 import { FRESH_MS, isMakingProgress, isQueued, isSeenTwice } from './samples.ts'
 import { examinedIn, serviceOf, stalledIn } from './target.ts'
-import type { Evidence, Sample } from './types.ts'
+import type { CheckSample, OutageEvidence } from './types.ts'
 
-const failsInside = ({ answer }: Sample): boolean =>
+const failsInside = ({ answer }: CheckSample): boolean =>
   answer !== undefined && answer.is !== 'passes' && answer.is !== 'slow'
 
 /**
@@ -21,7 +21,7 @@ const isWatched = ({
   guest,
   stalledServices,
   now,
-}: Evidence): boolean => {
+}: OutageEvidence): boolean => {
   const newest = examination?.samples.at(-1)
   if (!newest || !inside || !guest || !isWithin(newest.at, FRESH_MS, now)) return false
   const service = serviceOf(state)
@@ -35,7 +35,7 @@ const isWatched = ({
   )
 }
 
-export const readSigns = (evidence: Evidence): Signs => {
+export const readSigns = (evidence: OutageEvidence): FailureSigns => {
   const { state, examination, servesOthers } = evidence
   const { samples = [], progressAt = 0, neighbourProgressAt = 0 } = examination ?? {}
   return {

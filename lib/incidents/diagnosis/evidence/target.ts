@@ -6,29 +6,29 @@ import type {
   ExaminedService,
   Inside,
   ListeningPort,
-  Owner,
+  ServiceOwner,
 } from '../../../cluster/inside/types.ts'
 
 /** A check sees the end or the start of its service within this time. */
 const LATELY_MS = minutes(3)
 
-export const isSameService = (a: Owner | undefined, b: Owner | undefined): boolean =>
+export const isSameService = (a: ServiceOwner | undefined, b: ServiceOwner | undefined): boolean =>
   a !== undefined && a.kind === b?.kind && a.name === b.name
 
 export const examinedIn = (
   inside: Inside | undefined,
-  service: Owner | undefined,
+  service: ServiceOwner | undefined,
 ): ExaminedService | undefined =>
   inside?.examined?.services.find((one) => isSameService(one, service))
 
-export const serviceOf = ({ owner, likelyOwner }: CheckState): Owner | undefined =>
+export const serviceOf = ({ owner, likelyOwner }: CheckState): ServiceOwner | undefined =>
   owner ?? likelyOwner
 
 const listenerFor = ({ type, port }: Check, { ports }: Inside): ListeningPort | undefined =>
   ports.find((one) => one.port === port && one.protocol === (type === 'dns' ? 'udp' : 'tcp'))
 
 /** What listens on the port of the check, or else the one container that would if it ran. */
-export const ownerOfPort = (check: Check, inside: Inside): Owner | undefined => {
+export const ownerOfPort = (check: Check, inside: Inside): ServiceOwner | undefined => {
   const listener = listenerFor(check, inside)
   if (listener) return listener.owner
   const ended = (inside.containers ?? []).filter(({ end }) => end?.ports.includes(check.port ?? 0))
@@ -37,7 +37,7 @@ export const ownerOfPort = (check: Check, inside: Inside): Owner | undefined => 
 }
 
 /** Behind a proxy the port tells nothing, but many guests have only one service that may serve pages. */
-export const onlyServiceIn = ({ ports }: Inside): Owner | undefined => {
+export const onlyServiceIn = ({ ports }: Inside): ServiceOwner | undefined => {
   const [first, ...others] = ports
     .filter(isService)
     .filter(mayBeHttp)
@@ -45,21 +45,21 @@ export const onlyServiceIn = ({ ports }: Inside): Owner | undefined => {
   return others.every((owner) => isSameService(owner, first)) ? first : undefined
 }
 
-export const distinct = (owners: readonly Owner[]): Owner[] =>
+export const distinct = (owners: readonly ServiceOwner[]): ServiceOwner[] =>
   owners.filter((owner, i) => owners.findIndex((one) => isSameService(one, owner)) === i)
 
 /** The services of a guest that listen for clients. */
-export const servicesIn = ({ ports }: Inside): Owner[] =>
+export const servicesIn = ({ ports }: Inside): ServiceOwner[] =>
   distinct(ports.filter(isService).flatMap(({ owner }) => owner ?? []))
 
 /** The examined services whose clients wait, for whatever reason. */
-export const stalledIn = (inside: Inside | undefined): Owner[] =>
+export const stalledIn = (inside: Inside | undefined): ServiceOwner[] =>
   (inside?.examined?.services ?? [])
     .filter(({ processes, queuedPorts }) => processes?.frozen || queuedPorts.length > 0)
     .map(({ kind, name }) => ({ kind, name }))
 
 /** Sums what the databases and other back ends beside a service have read and written. */
-export const countNeighbourBytes = (inside: Inside, service: Owner | undefined): number =>
+export const countNeighbourBytes = (inside: Inside, service: ServiceOwner | undefined): number =>
   (inside.examined?.services ?? [])
     .filter((one) => !isSameService(one, service))
     .filter(
@@ -68,7 +68,7 @@ export const countNeighbourBytes = (inside: Inside, service: Owner | undefined):
     .reduce((sum, { processes }) => sum + (processes?.bytes ?? 0), 0)
 
 /** For a check behind a proxy, in a guest with several services: those that are seen to be unwell. */
-export const ailingIn = (inside: Inside): Owner[] => {
+export const ailingIn = (inside: Inside): ServiceOwner[] => {
   const containers = (inside.containers ?? []).filter(
     ({ isLooping, wasRunning, end }) =>
       isLooping || (wasRunning && end?.ports.length && inside.at - (end.at ?? 0) < LATELY_MS),
@@ -79,7 +79,7 @@ export const ailingIn = (inside: Inside): Owner[] => {
   return distinct([
     ...stalledIn(inside),
     ...started.map(({ kind, name }) => ({ kind, name })),
-    ...containers.map(({ name }): Owner => ({ kind: 'container', name })),
+    ...containers.map(({ name }): ServiceOwner => ({ kind: 'container', name })),
   ]).filter((service) => {
     const ports = inside.ports.filter(({ owner }) => isSameService(owner, service))
     return ports.length === 0 || ports.some(mayBeHttp)

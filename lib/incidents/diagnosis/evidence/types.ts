@@ -1,15 +1,15 @@
 /** What is known about a check that fails, and what follows from it. Times in ms since 1970. */
 
 import type { CheckState } from '../../../cluster/checks/types.ts'
-import type { ExaminedService, Inside, Owner } from '../../../cluster/inside/types.ts'
+import type { ExaminedService, Inside, ServiceOwner } from '../../../cluster/inside/types.ts'
 import type { MachineState } from '../../../cluster/state/machines.ts'
-import type { Diagnosis, Need } from '../record.ts'
+import type { Diagnosis, NeededService } from '../record.ts'
 
 /**
  * From inside the guest. `silent`: it takes the request, and says nothing. `closed`: no connection comes
  * about. `broken`: it ends the connection without an answer.
  */
-export type Answer = {
+export type InsideAnswer = {
   is: 'passes' | 'slow' | 'error' | 'no-keyword' | 'silent' | 'closed' | 'broken'
   /** The status of HTTP, or the response code of DNS. */
   status?: number | undefined
@@ -18,18 +18,18 @@ export type Answer = {
 }
 
 /** One examination of a check. */
-export type Sample = {
+export type CheckSample = {
   at: number
   /** The port that was asked, and the answer; undefined if it could not be asked. */
   port: number | undefined
-  answer: Answer | undefined
+  answer: InsideAnswer | undefined
   /** The look has shown a socket on that port. */
   isListening?: boolean | undefined
   service: ExaminedService | undefined
   /** systemd or Docker was starting the service again after each crash. */
   isLooping?: boolean | undefined
   /** Those of its guest, and that of the check it depends on, whose clients were waiting. */
-  stalled?: readonly Owner[] | undefined
+  stalled?: readonly ServiceOwner[] | undefined
   /** The total that the application behind a web server has read and written. */
   applicationBytes?: number | undefined
   /** The total that the other services of its guest have read and written, without those that serve pages. */
@@ -43,13 +43,13 @@ export type Sample = {
 /** The examinations of one outage. */
 export type Examination = {
   /** The newest ones, the oldest first. */
-  samples: readonly Sample[]
+  samples: readonly CheckSample[]
   /** When it last passed inside. */
   workedAt: number | undefined
   /** How often its service has started anew in between. */
   restarts: number
   /** The last sample of the run before the present one. */
-  beforeRestart?: Sample | undefined
+  beforeRestart?: CheckSample | undefined
   /** When the service, or a neighbour that it may wait for, was last seen to make progress. */
   progressAt?: number | undefined
   neighbourProgressAt?: number | undefined
@@ -67,12 +67,17 @@ export type DiskFault = { text: string; problem: string | undefined; isNew: bool
  * `declared`: by a unit, Compose or `dependsOn`. `connected`: the service or its guest has talked to the needed
  * service, or its log names that service. `beside`: the needed service merely listens in the same guest.
  */
-export type Tie = 'declared' | 'connected' | 'beside'
+export type ServiceTie = 'declared' | 'connected' | 'beside'
 
 /** A needed service, with a look into its guest and its own checks. */
-export type NeedState = { need: Need; tie: Tie; inside: Inside; checks: readonly CheckState[] }
+export type NeedState = {
+  need: NeededService
+  tie: ServiceTie
+  inside: Inside
+  checks: readonly CheckState[]
+}
 
-export type Evidence = {
+export type OutageEvidence = {
   now: number
   state: CheckState
   /** Undefined if the check names none, or its guest is gone. */
@@ -86,9 +91,9 @@ export type Evidence = {
   servesOthers: boolean
   diskFaults: readonly DiskFault[]
   /** Those of the guest that have failed at about the same time. */
-  failedServices: readonly Owner[]
+  failedServices: readonly ServiceOwner[]
   /** The others of the guest, and that of the check it depends on, whose clients wait. */
-  stalledServices: readonly Owner[]
+  stalledServices: readonly ServiceOwner[]
   /** The nearest come first. */
   needs?: readonly NeedState[]
   /** The guest agent has answered since the boot, and now it is silent together with all checks of its VM. */
@@ -106,7 +111,7 @@ export type Evidence = {
 }
 
 /** `service` is given only if it is not the service of the check. */
-export type Found = Pick<
+export type FoundCause = Pick<
   Diagnosis,
   'reason' | 'detail' | 'stoppedWith' | 'failedNeed' | 'doubtfulNeed'
 > &

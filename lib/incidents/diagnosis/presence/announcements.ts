@@ -6,12 +6,12 @@ import type { Db } from '../../../base/db/db.ts'
 export const MOST_HOURS = 12
 
 /** `until` in ms since 1970. */
-export type Announcement = { until: number; madeBy: string }
+export type WorkAnnouncement = { until: number; madeBy: string }
 
 export type Announcements = {
   /** Undefined once its time is over. */
-  of(object: string): Announcement | undefined
-  set(object: string, announcement: Announcement): void
+  of(object: string): WorkAnnouncement | undefined
+  set(object: string, announcement: WorkAnnouncement): void
   end(object: string): void
 }
 
@@ -19,11 +19,11 @@ export const createAnnouncements = (
   db: Db,
   clock: Pick<Clock, 'now' | 'monotonic'>,
 ): Announcements => {
-  const rows = db.all<Announcement & { object: string }>(
+  const rows = db.all<WorkAnnouncement & { object: string }>(
     'select object, until, made_by as madeBy from announced_work',
   )
   const all = new Map<string, { madeBy: string; deadline: Deadline }>()
-  const remember = (object: string, { until, madeBy }: Announcement): void =>
+  const remember = (object: string, { until, madeBy }: WorkAnnouncement): void =>
     void all.set(object, { madeBy, deadline: createDeadline(clock, until) })
   const set: Announcements['set'] = (object, { until, madeBy }) => {
     db.run('insert or replace into announced_work values (?, ?, ?)', [object, until, madeBy])

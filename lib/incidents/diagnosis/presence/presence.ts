@@ -1,13 +1,13 @@
 /** Knows whether somebody is at work in a guest. A guest is asked only before an unasked step, and while that waits. */
 import { type Clock, isWithin, minutes, seconds } from '../../../base/clock.ts'
-import type { Activity } from '../../../cluster/inside/activity.ts'
+import type { GuestActivity } from '../../../cluster/inside/activity.ts'
 import type { Announcements } from './announcements.ts'
 import {
   type AtWork,
   followActivity,
   judgeSighting,
-  type Sighting,
   selectLongest,
+  type WorkSighting,
 } from './signs.ts'
 
 /** Each function takes the key of any object. Nobody is ever at work on one that is no guest. */
@@ -28,7 +28,7 @@ type Options = {
   announcements: Announcements
   isRunning(object: string): boolean
   /** Returns undefined if the guest cannot be asked. Never rejects. */
-  readActivity(object: string): Promise<Activity | undefined>
+  readActivity(object: string): Promise<GuestActivity | undefined>
 }
 
 const FRESH_MS = seconds(3)
@@ -38,12 +38,12 @@ const STALE_MS = minutes(5)
 
 export const createPresence = (options: Options): Presence => {
   const { clock, announcements, isRunning } = options
-  const readings = new Map<string, { at: number; sighting: Sighting | undefined }>()
+  const readings = new Map<string, { at: number; sighting: WorkSighting | undefined }>()
   const running = new Map<string, Promise<void>>()
 
   const wasReadWithin = (object: string, ms: number): boolean =>
     isWithin(readings.get(object)?.at ?? 0, ms, clock.now())
-  const findSighting = (object: string): Sighting | undefined =>
+  const findSighting = (object: string): WorkSighting | undefined =>
     wasReadWithin(object, STALE_MS) && isRunning(object)
       ? readings.get(object)?.sighting
       : undefined

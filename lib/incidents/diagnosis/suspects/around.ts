@@ -11,7 +11,7 @@ import { listNodeSuspects } from './node.ts'
 import { findRawEdit } from './node-files.ts'
 import { rankSuspects } from './rank.ts'
 import { isStartExplained, listSettingSuspects, type Timeline } from './settings.ts'
-import type { Failure } from './types.ts'
+import type { FailingProblem } from './types.ts'
 
 /** A service without a check is taken to have worked until this long before its problem. */
 export const UNSEEN_MS = minutes(5)
@@ -31,7 +31,7 @@ const MAY_FOLLOW_CHANGES = [
   'network.hangs',
 ]
 
-const isOpenToDoubt = (problem: Failure): boolean => {
+const isOpenToDoubt = (problem: FailingProblem): boolean => {
   const { kind, failedStart, outage } = problem
   if (
     failedStart ||
@@ -45,16 +45,16 @@ const isOpenToDoubt = (problem: Failure): boolean => {
   return outage?.restraint !== 'never-passed' && !outage?.hasDiskFault
 }
 
-const findSince = ({ failedStart, outage, id }: Failure, scene: OutageScene): number =>
+const findSince = ({ failedStart, outage, id }: FailingProblem, scene: OutageScene): number =>
   failedStart?.at ?? outage?.since ?? scene.sinceOf?.(id) ?? scene.now
 
-export const findWorkedAt = (problem: Failure, scene: OutageScene): number =>
+export const findWorkedAt = (problem: FailingProblem, scene: OutageScene): number =>
   problem.failedStart?.at ??
   problem.outage?.passedAt ??
   findSince(problem, scene) - (problem.kind === 'guest.crash-loop' ? hours(1) : UNSEEN_MS)
 
 const traceFailure = (
-  problem: Failure,
+  problem: FailingProblem,
   guest: GuestState | undefined,
   scene: OutageScene,
 ): Timeline => {
@@ -75,7 +75,7 @@ const traceFailure = (
   }
 }
 
-export const listSuspectsAround = (problem: Failure, scene: OutageScene): Suspect[] => {
+export const listSuspectsAround = (problem: FailingProblem, scene: OutageScene): Suspect[] => {
   const { changes, snapshot } = scene
   if (!changes || !isOpenToDoubt(problem)) return []
   const { kind, ref } = parseKey(problem.object)

@@ -8,21 +8,21 @@ import { EPHEMERAL_FROM } from '../../../cluster/inside/memory.ts'
 import type { Inside } from '../../../cluster/inside/types.ts'
 import { type Flaw, meaningOfFlaw } from '../errors/flaws.ts'
 import { isSameService } from '../evidence/target.ts'
-import type { Answer } from '../evidence/types.ts'
-import type { Reason } from '../reasons.ts'
+import type { InsideAnswer } from '../evidence/types.ts'
+import type { OutageReason } from '../reasons.ts'
 import type { Diagnosis, Suspect } from '../record.ts'
 
 /** These reasons say without any check that the service has ended, hangs, or has given up its configuration. */
-const OWN_FAILURES: readonly Reason[] = [
+const OWN_FAILURES: readonly OutageReason[] = [
   'timed-out',
   'needs-failed',
   'frozen',
   'deadlocked',
   'recovery-mode',
 ]
-const NO_ANSWERS: readonly (Answer['is'] | undefined)[] = ['closed', 'broken', 'silent']
+const NO_ANSWERS: readonly (InsideAnswer['is'] | undefined)[] = ['closed', 'broken', 'silent']
 /** These say the same of a service without a check. */
-const UNSERVED: readonly Reason[] = ['port-closed', 'unhealthy']
+const UNSERVED: readonly OutageReason[] = ['port-closed', 'unhealthy']
 /** RFC 1035, 4.1.1, and RFC 9110, 15.6. A server is told to send 503, while 502 and 504 blame another server. */
 const SERVFAIL = 2
 const isServerError = (status = 0): boolean => status >= 500

@@ -19,13 +19,13 @@ import { differInPlaces } from '../../../cluster/changes/services/moved-data.ts'
 import type { Change, FileChange } from '../../../cluster/changes/types.ts'
 import type { Suspect } from '../record.ts'
 import { findFaulty, NAMED_WEIGHT } from './faulty-passages.ts'
-import { type Inquiry, isCleared, type OpenChange } from './inquiry.ts'
+import { isCleared, type OpenChange, type SuspectInquiry } from './inquiry.ts'
 import { beginsToReferTo, rateNaming, readVersions } from './naming.ts'
 
 type Save = Change & { kind: 'files' }
 
 /** Returns the saves of each file since the service has proved it, the earliest first. */
-const listSeries = (inquiry: Inquiry): Save[][] => {
+const listSeries = (inquiry: SuspectInquiry): Save[][] => {
   const { changes, service, isOwnRepair } = inquiry
   const series = new Map<string, Save[]>()
   for (const save of changes.toReversed()) {
@@ -41,7 +41,7 @@ const listSeries = (inquiry: Inquiry): Save[][] => {
   return [...series.values()]
 }
 
-const extendToPresent = (item: FileChange, { survey, service }: Inquiry): FileChange => {
+const extendToPresent = (item: FileChange, { survey, service }: SuspectInquiry): FileChange => {
   const { path, how, before } = item
   if (how === 'permissions' || how === 'unproved') return item
   const after = survey.files[path]
@@ -52,7 +52,7 @@ const extendToPresent = (item: FileChange, { survey, service }: Inquiry): FileCh
 }
 
 /** A change of comments, a copy beside a file, and a change that was taken back alter nothing. */
-const hasEffect = (item: FileChange, inquiry: Inquiry): boolean => {
+const hasEffect = (item: FileChange, inquiry: SuspectInquiry): boolean => {
   const { path, before, how } = item
   const now = inquiry.survey.files[path]
   if (before && now && !hasSamePermissions(before, now)) return true
@@ -68,7 +68,7 @@ const hasEffect = (item: FileChange, inquiry: Inquiry): boolean => {
 
 const readEdition = (
   { how, before, after }: FileChange,
-  { copies }: Inquiry,
+  { copies }: SuspectInquiry,
 ): Edition | undefined => {
   if (how === 'permissions' || how === 'unproved') return undefined
   if ([before, after].some((one) => one && one.type !== 'file')) return undefined
@@ -85,7 +85,7 @@ type Reading = {
   moves: { whole: boolean; passages: boolean }
 }
 
-const readChange = (item: FileChange, inquiry: Inquiry): Reading | undefined => {
+const readChange = (item: FileChange, inquiry: SuspectInquiry): Reading | undefined => {
   const edition = readEdition(item, inquiry)
   if (!edition) return undefined
   const faulty = item.after && findFaulty(item.path, edition, inquiry)
@@ -103,7 +103,7 @@ const readChange = (item: FileChange, inquiry: Inquiry): Reading | undefined => 
 const readings = new Map<string, Reading | undefined>()
 const MOST_READINGS = 300
 
-const recallChange = (item: FileChange, inquiry: Inquiry): Reading | undefined => {
+const recallChange = (item: FileChange, inquiry: SuspectInquiry): Reading | undefined => {
   const { error, around, flaw, closedPorts } = inquiry
   const key = JSON.stringify([item, error, around, flaw, closedPorts])
   if (readings.size > MOST_READINGS) readings.clear()
@@ -115,7 +115,7 @@ const recallChange = (item: FileChange, inquiry: Inquiry): Reading | undefined =
 const findFaultySave = (
   saves: readonly Save[],
   path: string,
-  inquiry: Inquiry,
+  inquiry: SuspectInquiry,
 ): { save: Save; reading: Reading | undefined } => {
   const findItem = ({ items }: Save): FileChange => items.find((one) => one.path === path)!
   // A version from during the outage has never worked, and one from before a revert has the reverted mistake.
@@ -140,7 +140,7 @@ const findFaultySave = (
 const isSavedByService = (
   { path, after, how }: FileChange,
   saves: readonly Save[],
-  inquiry: Inquiry,
+  inquiry: SuspectInquiry,
 ): boolean => {
   const { service, passedAt, copies } = inquiry
   if (how === 'permissions' || !after || saves.at(-1)!.latest > passedAt - minutes(1)) return false
@@ -157,7 +157,7 @@ const isSavedByService = (
 
 type FileSuspect = OpenChange & { items: FileChange[] }
 
-const judgeSeries = (saves: readonly Save[], inquiry: Inquiry): FileSuspect[] => {
+const judgeSeries = (saves: readonly Save[], inquiry: SuspectInquiry): FileSuspect[] => {
   const { service, copies, flaw } = inquiry
   const first = saves[0]!
   const extended = first.items.map((item) => extendToPresent(item, inquiry))
@@ -208,7 +208,7 @@ const judgeSeries = (saves: readonly Save[], inquiry: Inquiry): FileSuspect[] =>
 }
 
 /** A new file and the line or link that includes it are one change, and an error may name either. */
-const joinIncluded = (files: FileSuspect[], inquiry: Inquiry): FileSuspect[] => {
+const joinIncluded = (files: FileSuspect[], inquiry: SuspectInquiry): FileSuspect[] => {
   const left = new Set(files)
   for (const added of files.filter(({ how }) => how === 'added')) {
     const parent = [...left].find(
@@ -231,7 +231,7 @@ const joinIncluded = (files: FileSuspect[], inquiry: Inquiry): FileSuspect[] => 
   return [...left]
 }
 
-export const listFileChanges = (inquiry: Inquiry): OpenChange[] => {
+export const listFileChanges = (inquiry: SuspectInquiry): OpenChange[] => {
   const files = listSeries(inquiry)
     .toReversed()
     .flatMap((saves) => judgeSeries(saves, inquiry))

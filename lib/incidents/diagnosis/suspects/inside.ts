@@ -4,9 +4,9 @@ import { minutes } from '../../../base/clock.ts'
 import { isKeyOf } from '../../../base/keys.ts'
 import { findArea } from '../../../cluster/changes/node-files.ts'
 import type { ServiceState } from '../../../cluster/changes/services/types.ts'
-import type { Change, Span } from '../../../cluster/changes/types.ts'
+import type { Change, TimeSpan } from '../../../cluster/changes/types.ts'
 import { machineOf } from '../../../cluster/checks/define.ts'
-import type { Inside, Owner } from '../../../cluster/inside/types.ts'
+import type { Inside, ServiceOwner } from '../../../cluster/inside/types.ts'
 import { isMachineKey } from '../../../cluster/state/machines.ts'
 import { findError } from '../errors/decisive-line.ts'
 import type { Flaw } from '../errors/flaws.ts'
@@ -20,7 +20,7 @@ import { findNewPort, judgeEffect } from './effect.ts'
 import { type OpenChange, ROUNDING_MS } from './inquiry.ts'
 import { isNewKernel } from './node.ts'
 import { listOpenChanges } from './open-changes.ts'
-import type { Candidate, Failure } from './types.ts'
+import type { Candidate, FailingProblem } from './types.ts'
 
 /** `isOfNeed`: the change belongs to a service that the failing one needs. */
 type Involved = OpenChange & { machine: string; isOfNeed: boolean }
@@ -85,7 +85,7 @@ const mayReachApplications = (change: Change): boolean =>
 
 const SIGKILL = 9
 
-const wasKilled = ({ name }: Owner, { units = [], containers = [] }: Inside): boolean =>
+const wasKilled = ({ name }: ServiceOwner, { units = [], containers = [] }: Inside): boolean =>
   units.some(
     (one) => one.name === name && one.end?.result === 'signal' && one.end.status === SIGKILL,
   ) ||
@@ -109,8 +109,8 @@ const findFailedLoad = (
 
 /** The open incident keeps the failed start, also across a restart of Jarvis. */
 const recallFailedLoad = (
-  { kind, object }: Failure,
-  service: Owner,
+  { kind, object }: FailingProblem,
+  service: ServiceOwner,
   scene: OutageScene,
 ): number | undefined => {
   const open = scene.openOn?.(kind, object) ?? []
@@ -119,7 +119,7 @@ const recallFailedLoad = (
 }
 
 /** A unit without a port of its own, such as Docker's, can still fail by a file or package of the whole guest. */
-const toUnrecorded = ({ kind, name }: Owner): ServiceState => ({
+const toUnrecorded = ({ kind, name }: ServiceOwner): ServiceState => ({
   kind,
   name,
   roots: [],
@@ -129,12 +129,12 @@ const toUnrecorded = ({ kind, name }: Owner): ServiceState => ({
 })
 
 /** Returns when the service last worked (ms), or 0. */
-export const findPassedAt = ({ outage, object }: Failure, scene: OutageScene): number =>
+export const findPassedAt = ({ outage, object }: FailingProblem, scene: OutageScene): number =>
   outage?.passedAt ??
   examinedIn(scene.inside?.(object), outage?.diagnoses[0]?.service)?.workedAt ??
   0
 
-export const listInsideSuspects = (problem: Failure, scene: OutageScene): Candidate[] => {
+export const listInsideSuspects = (problem: FailingProblem, scene: OutageScene): Candidate[] => {
   const { outage } = problem
   const [diagnosis] = outage?.diagnoses ?? []
   const { changes } = scene
@@ -190,7 +190,7 @@ export const listInsideSuspects = (problem: Failure, scene: OutageScene): Candid
       around: error?.around?.join(' '),
       flaw: loggedFlaw,
       closedPorts: isOfNeed ? [] : closedPorts,
-      isOwnRepair: (change: Span) => scene.isOwnRepair?.(machine, change) === true,
+      isOwnRepair: (change: TimeSpan) => scene.isOwnRepair?.(machine, change) === true,
     }
     for (const change of listOpenChanges(inquiry))
       if (

@@ -7,7 +7,7 @@ import type { Change, FaultyFile, FileChange } from '../../../cluster/changes/ty
 import type { Suspect } from '../record.ts'
 import { type ChangedItem, listStandingItems } from './reverted.ts'
 import { isStartExplained, mayBeCutOff, type Timeline, UNPROVED_MS } from './settings.ts'
-import type { Failure } from './types.ts'
+import type { FailingProblem } from './types.ts'
 
 /** These areas are the likely cause, by the kind of the problem, the code of its error, or its failed unit. */
 const LIKELY: [fault: RegExp, areas: Area[]][] = [
@@ -32,7 +32,12 @@ const POSSIBLE: Record<string, Area[]> = {
 const CUTS_OFF_MS: Partial<Record<Area, number>> = { network: hours(1), firewall: minutes(1) }
 
 /** `beginsAt`: no edit before this time (ms) is a suspect for its time alone. */
-type Inquiry = { problem: Failure; vmid: number | undefined; timeline: Timeline; beginsAt: number }
+type Inquiry = {
+  problem: FailingProblem
+  vmid: number | undefined
+  timeline: Timeline
+  beginsAt: number
+}
 
 const weigh = (
   { earliest, latest }: Change,
@@ -79,7 +84,7 @@ export const listSuspectEdits = (
 export const findEditOfLine = (
   changes: readonly Change[],
   { path, after }: FileChange,
-  { files, faultyLine: line }: Pick<Failure, 'files' | 'faultyLine'>,
+  { files, faultyLine: line }: Pick<FailingProblem, 'files' | 'faultyLine'>,
   copies: Pick<FileCopies, 'read'>,
 ): (Edit & { faulty: FaultyFile; lines: number[] | undefined }) | undefined => {
   if (!line || path !== files?.[0] || !after?.id) return undefined

@@ -12,7 +12,7 @@ import { listDiagnoses, type Suspect } from '../record.ts'
 import { findEditOfLine, listSuspectEdits } from './node-files.ts'
 import { listStandingItems } from './reverted.ts'
 import { type Timeline, UNPROVED_MS } from './settings.ts'
-import type { Failure } from './types.ts'
+import type { FailingProblem } from './types.ts'
 
 /** Of the many packages of an update, these can stop a guest or the node. */
 const PACKAGES = {
@@ -25,7 +25,7 @@ const ONLY_BY_FILES = ['task.failed', 'storage.away']
 const SHOWS_MS = days(1)
 
 /** `changes` are those of `node`, the newest first. `guest` is undefined for a failure of the node itself. */
-type Place = {
+type FailureLocation = {
   node: string
   guest: GuestState | undefined
   changes: readonly Change[]
@@ -41,7 +41,7 @@ const hasStep = (change: Change, { name, before, after }: PackageChange): boolea
   change.items.some((one) => one.name === name && one.before === before && one.after === after)
 
 const findBegin = (
-  problem: Failure,
+  problem: FailingProblem,
   { isFirstStart, goodStartAt, failedAt, workedAt }: Timeline,
 ): number => {
   const mayShowLate =
@@ -51,8 +51,8 @@ const findBegin = (
 }
 
 export const listNodeSuspects = (
-  { node, guest, changes, copies }: Place,
-  problem: Failure,
+  { node, guest, changes, copies }: FailureLocation,
+  problem: FailingProblem,
   timeline: Timeline,
 ): Suspect[] => {
   const open = changes.filter(

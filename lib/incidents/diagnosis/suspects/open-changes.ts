@@ -3,14 +3,14 @@
 import { basename } from 'node:path'
 import type { Change, PackageChange } from '../../../cluster/changes/types.ts'
 import { listFileChanges } from './file-changes.ts'
-import { type Inquiry, isCleared, type OpenChange, ROUNDING_MS } from './inquiry.ts'
+import { isCleared, type OpenChange, ROUNDING_MS, type SuspectInquiry } from './inquiry.ts'
 import { dropProvedReleases, joinRelease } from './releases.ts'
 import { listSupervisedChanges } from './supervised.ts'
 
 /** Joins the steps of each package into the way from its proved version to its present one. */
 const joinVersions = (
   changes: readonly Change[],
-  inquiry: Inquiry,
+  inquiry: SuspectInquiry,
 ): (PackageChange & { change: Change })[] => {
   const joined = new Map<string, PackageChange & { change: Change }>()
   for (const change of changes.toReversed())
@@ -40,7 +40,7 @@ const wentWith = (file: OpenChange, { kind, after, subject, at }: OpenChange): b
 
 const listVersionChanges = (
   kind: 'packages' | 'version' | 'image',
-  inquiry: Inquiry,
+  inquiry: SuspectInquiry,
 ): OpenChange[] => {
   const { service, changes, error, flaw } = inquiry
   const own = changes.filter(
@@ -89,7 +89,7 @@ const listVersionChanges = (
   ]
 }
 
-export const listOpenChanges = (inquiry: Inquiry): OpenChange[] => {
+export const listOpenChanges = (inquiry: SuspectInquiry): OpenChange[] => {
   if (inquiry.service.supervised)
     return [...listSupervisedChanges(inquiry), ...listFileChanges(inquiry)]
   const versions = listVersionChanges('packages', inquiry)

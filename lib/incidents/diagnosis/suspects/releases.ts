@@ -2,7 +2,7 @@
 import { minutes } from '../../../base/clock.ts'
 import { isBelow } from '../../../base/sanitize.ts'
 import { identifyProgram } from '../../../cluster/changes/programs/program.ts'
-import { type Inquiry, isCleared, type OpenChange, ROUNDING_MS } from './inquiry.ts'
+import { isCleared, type OpenChange, ROUNDING_MS, type SuspectInquiry } from './inquiry.ts'
 
 /** A survey takes these files for settings, although they come with a release. */
 const OF_RELEASE = /\/\.[\w-]+\/|lock\.|pnpm-|pyproject|\.config\.|[jt]sconfig|compose|example/
@@ -10,7 +10,7 @@ const OF_RELEASE = /\/\.[\w-]+\/|lock\.|pnpm-|pyproject|\.config\.|[jt]sconfig|c
 const PROVES_MS = minutes(3)
 
 /** No restart proves the release of a site, so its check does. */
-export const dropProvedReleases = (inquiry: Inquiry): Inquiry => {
+export const dropProvedReleases = (inquiry: SuspectInquiry): SuspectInquiry => {
   const { service, changes, passedAt } = inquiry
   if (!service.program?.isSite) return inquiry
   const open = changes.filter(
@@ -23,7 +23,7 @@ export const dropProvedReleases = (inquiry: Inquiry): Inquiry => {
 export const joinRelease = (
   others: readonly OpenChange[],
   numbered: OpenChange | undefined,
-  inquiry: Inquiry,
+  inquiry: SuspectInquiry,
 ): OpenChange[] => {
   const { service } = inquiry
   const steps = inquiry.changes

@@ -7,7 +7,7 @@ import { isRevertible } from '../../../cluster/changes/settings.ts'
 import type { Change, SettingChange } from '../../../cluster/changes/types.ts'
 import { meaningOf } from '../reasons.ts'
 import { isBrokenInside, listDiagnoses, type Suspect } from '../record.ts'
-import type { Failure } from './types.ts'
+import type { FailingProblem } from './types.ts'
 
 /** `goodStartAt`: the last start after which it worked. `isFirstStart`: it has not worked since a later one. Times in ms. */
 export type Timeline = {
@@ -33,13 +33,13 @@ const NOTICED_MS = minutes(1)
 export const UNPROVED_MS = days(7)
 
 /** Such a start says what it lacks, so a change is a suspect only if the error names it. */
-export const isStartExplained = ({ failedStart }: Pick<Failure, 'failedStart'>): boolean =>
+export const isStartExplained = ({ failedStart }: Pick<FailingProblem, 'failedStart'>): boolean =>
   /^(?:storage-.*|(?:bridge|volume)-missing|no-quorum|locked|io-error|thin-metadata|read-only|interrupted)$/.test(
     failedStart?.code ?? '',
   )
 
 /** Its service may be well, and only out of reach. */
-export const mayBeCutOff = ({ outage, cause = '' }: Failure): boolean =>
+export const mayBeCutOff = ({ outage, cause = '' }: FailingProblem): boolean =>
   listDiagnoses({ outage }).some(
     ({ cause: found, reason }) =>
       reason === 'no-link' ||
@@ -71,7 +71,7 @@ const listOpen = (
 const listNames = (text = ''): string[] =>
   (text.match(/[\w./-]{2,}\w/g) ?? []).filter((word) => /[a-z]/i.test(word) && /[\d./-]/.test(word))
 
-const isNamed = ({ key, before, after }: SettingChange, problem: Failure): boolean => {
+const isNamed = ({ key, before, after }: SettingChange, problem: FailingProblem): boolean => {
   const { subject } = problem.failedStart ?? {}
   const line = findEvidence(problem, 'log')?.value
   const hasSubject = (value = ''): boolean => !!subject && value.split(/[,=:]/).includes(subject)
@@ -87,7 +87,7 @@ const givesMore = ({ key, before, after }: SettingChange): boolean =>
 const weigh = (
   item: SettingChange,
   at: number,
-  problem: Failure,
+  problem: FailingProblem,
   timeline: Timeline,
 ): Suspect['evidence'] | undefined => {
   if (isNamed(item, problem)) return 'named'
@@ -102,7 +102,7 @@ const weigh = (
 /** Returns the changes with the most evidence, the newest first. */
 export const listSettingSuspects = (
   changes: readonly Change[],
-  problem: Failure,
+  problem: FailingProblem,
   timeline: Timeline,
 ): Suspect[] => {
   const open = listOpen(changes, timeline)

@@ -5,9 +5,9 @@ import { hasSafeMode, readTagVersion } from '../../../cluster/changes/services/s
 import type { Survey } from '../../../cluster/changes/services/types.ts'
 import type { Change } from '../../../cluster/changes/types.ts'
 import { findSlug } from '../../../cluster/inside/home-assistant.ts'
-import { type Inquiry, isCleared, type OpenChange } from './inquiry.ts'
+import { isCleared, type OpenChange, type SuspectInquiry } from './inquiry.ts'
 
-const listUpdate = (changes: readonly Change[], { service }: Inquiry): OpenChange[] => {
+const listUpdate = (changes: readonly Change[], { service }: SuspectInquiry): OpenChange[] => {
   const first = changes.findLast((one) => one.kind === 'image')
   const before = readTagVersion(first?.items[0]?.formerTag)
   const after = readTagVersion(service.image?.tag)
@@ -30,7 +30,7 @@ const listUpdate = (changes: readonly Change[], { service }: Inquiry): OpenChang
   return [update]
 }
 
-const listIntegrations = (changes: readonly Change[], inquiry: Inquiry): OpenChange[] => {
+const listIntegrations = (changes: readonly Change[], inquiry: SuspectInquiry): OpenChange[] => {
   const { service, error, around } = inquiry
   const versions = changes.filter((one) => one.kind === 'version')
   const named: string[] = `${error} ${around}`.match(/(?<=custom_components[./])\w+/g) ?? []
@@ -55,7 +55,7 @@ const listIntegrations = (changes: readonly Change[], inquiry: Inquiry): OpenCha
   })
 }
 
-export const listSupervisedChanges = (inquiry: Inquiry): OpenChange[] => {
+export const listSupervisedChanges = (inquiry: SuspectInquiry): OpenChange[] => {
   const open = inquiry.changes.filter(
     ({ services, latest }) =>
       services?.includes(inquiry.service.name) && !isCleared(latest, inquiry),

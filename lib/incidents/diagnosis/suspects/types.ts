@@ -1,9 +1,9 @@
-import type { Reason } from '../../../base/failures/reasons.ts'
+import type { FailureReason } from '../../../base/failures/reasons.ts'
 import type { Evidence } from '../../../base/sentences/problem.ts'
 import type { Suspect, WithOutage } from '../record.ts'
 
 /** The fields of a problem by which its suspects are found. `Finding` and `Problem` describe them. */
-export type Failure = WithOutage & {
+export type FailingProblem = WithOutage & {
   id: string
   kind: string
   object: string
@@ -12,7 +12,7 @@ export type Failure = WithOutage & {
   files?: readonly string[] | undefined
   faultyLine?: number | undefined
   cause?: string | undefined
-  failedStart?: ({ at: number } & Pick<Reason, 'code' | 'subject'>) | undefined
+  failedStart?: ({ at: number } & Pick<FailureReason, 'code' | 'subject'>) | undefined
   proxmoxFaults?: readonly { cannotLoad?: boolean | undefined }[] | undefined
   partOf?: string | undefined
   keepsWords?: boolean | undefined

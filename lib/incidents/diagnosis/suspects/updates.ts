@@ -8,11 +8,11 @@ import { listDiagnoses, type Outage, type Suspect } from '../record.ts'
 import type { OutageScene } from '../scene.ts'
 import { findPassedAt } from './inside.ts'
 import { dropReverted } from './reverted.ts'
-import type { Failure } from './types.ts'
+import type { FailingProblem } from './types.ts'
 
 const OF_THE_GUEST = ['guest.crashed', 'guest.crash-loop', 'guest.panicked']
 
-const isAfter = (update: RecentUpdate, problem: Failure, scene: OutageScene): boolean => {
+const isAfter = (update: RecentUpdate, problem: FailingProblem, scene: OutageScene): boolean => {
   const { checks, services } = update.worked
   if (problem.kind === 'check.down')
     return groupFailingChecks(scene).some(
@@ -34,7 +34,7 @@ export const isSeenBroken = (outage: Outage | undefined): boolean => {
 }
 
 /** Beside another cause, a message that names the update would suggest a connection. */
-const hasOtherCause = ({ outage, partOf, keepsWords }: Failure): boolean => {
+const hasOtherCause = ({ outage, partOf, keepsWords }: FailingProblem): boolean => {
   if (outage?.hasDiskFault || partOf || keepsWords) return true
   if (isSeenBroken(outage)) return false
   const { cause, needBackAt } = outage?.diagnoses[0] ?? {}
@@ -47,23 +47,30 @@ const listSteps = ({ vmid, at }: RecentUpdate, { changes }: OutageScene): Change
     ({ kind, latest }) => (kind === 'image' || kind === 'packages') && latest >= at,
   )
 
-const hasWorkedSince = (update: RecentUpdate, problem: Failure, scene: OutageScene): boolean =>
-  findPassedAt(problem, scene) > (listSteps(update, scene)[0]?.latest ?? update.at)
+const hasWorkedSince = (
+  update: RecentUpdate,
+  problem: FailingProblem,
+  scene: OutageScene,
+): boolean => findPassedAt(problem, scene) > (listSteps(update, scene)[0]?.latest ?? update.at)
 
 /** Until the old versions have worked again, the data that the new ones have written may still be at fault. */
-const isTakenBack = (update: RecentUpdate, problem: Failure, scene: OutageScene): boolean => {
+const isTakenBack = (
+  update: RecentUpdate,
+  problem: FailingProblem,
+  scene: OutageScene,
+): boolean => {
   if (update.revertedAt) return findPassedAt(problem, scene) > update.revertedAt
   const steps = listSteps(update, scene)
   const isBack = steps.length > 0 && dropReverted(steps).length === 0
   return isBack && hasWorkedSince(update, problem, scene)
 }
 
-export const listUpdatesBefore = (problem: Failure, scene: OutageScene): RecentUpdate[] =>
+export const listUpdatesBefore = (problem: FailingProblem, scene: OutageScene): RecentUpdate[] =>
   (scene.recentUpdates ?? []).filter(
     (one) => isAfter(one, problem, scene) && !isTakenBack(one, problem, scene),
   )
 
-const toSuspect = (update: RecentUpdate, problem: Failure, scene: OutageScene): Suspect => ({
+const toSuspect = (update: RecentUpdate, problem: FailingProblem, scene: OutageScene): Suspect => ({
   machine: keyOf('guest', update.vmid),
   changes: [],
   kind: 'update',
@@ -74,7 +81,7 @@ const toSuspect = (update: RecentUpdate, problem: Failure, scene: OutageScene): 
   canRevert: Boolean(update.snapshot || update.backup || update.oldImages),
 })
 
-export const listUpdateSuspects = (problem: Failure, scene: OutageScene): Suspect[] =>
+export const listUpdateSuspects = (problem: FailingProblem, scene: OutageScene): Suspect[] =>
   hasOtherCause(problem)
     ? []
     : listUpdatesBefore(problem, scene).map((one) => toSuspect(one, problem, scene))

@@ -3,29 +3,33 @@
 import { minutes } from '../../../base/clock.ts'
 import { list } from '../../../base/format.ts'
 import { harmless, nameOf } from '../../../base/sanitize.ts'
-import type { Failure, NodeState } from '../../../cluster/state/types.ts'
+import type { NodeState, PollFailure } from '../../../cluster/state/types.ts'
 import { revertNodeChange } from '../../repairs/node.ts'
 import { nodeOf, type Repair } from '../../repairs/repair.ts'
 import { advice, FACT, failure, RECHECKED, subject, twice } from '../define.ts'
 import { about, isKnownOn, settingRule } from '../fact-rules.ts'
 import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import { onlineNodes, seesNode } from '../scene.ts'
-import type { Rule, Scene } from '../types.ts'
+import type { ProblemRule, Scene } from '../types.ts'
 import { reasonLine, sentenceLine } from '../words.ts'
 
 const failuresOf = (
   scene: Scene,
   topic: 'thinPools' | 'failedUnits',
-): { node: NodeState; failure: Failure }[] =>
+): { node: NodeState; failure: PollFailure }[] =>
   onlineNodes(scene).flatMap((node) => {
     const { failure } = scene.probes.node(topic, node.name)
     return failure && ACCESS.has(failure.kind) ? [{ node, failure }] : []
   })
 
-const ACCESS: ReadonlySet<Failure['kind']> = new Set(['unreachable', 'untrusted', 'unauthorized'])
+const ACCESS: ReadonlySet<PollFailure['kind']> = new Set([
+  'unreachable',
+  'untrusted',
+  'unauthorized',
+])
 
 /** pvedaemon has died, or pveproxy: the cluster still sees the node, but nothing can be changed on it. */
-const api: Rule = {
+const api: ProblemRule = {
   reads: 'thinPools',
   find: (scene) =>
     failuresOf(scene, 'thinPools')
@@ -43,7 +47,7 @@ const api: Rule = {
 }
 
 /** One line for all nodes: usually the key or the host keys are missing everywhere. */
-const ssh: Rule = {
+const ssh: ProblemRule = {
   reads: 'failedUnits',
   find(scene) {
     const closed = failuresOf(scene, 'failedUnits')

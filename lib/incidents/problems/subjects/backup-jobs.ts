@@ -11,10 +11,10 @@ import type { BackupState } from '../../../cluster/state/types.ts'
 import { buildGuestButton } from '../../repairs/repair.ts'
 import { FACT, failure, lasting, subject } from '../define.ts'
 import { type Reasoned, sh } from '../manual.ts'
-import type { Finding, FindingButton, Rule, Scene } from '../types.ts'
+import type { Finding, FindingButton, ProblemRule, Scene } from '../types.ts'
 import { sentenceLine } from '../words.ts'
 
-const seesJobs: Rule['sees'] = ({ snapshot: { parts, backups }, now }, object) =>
+const seesJobs: ProblemRule['sees'] = ({ snapshot: { parts, backups }, now }, object) =>
   isFresh(parts.backups, now) &&
   areBackupsListed(parts.backups) &&
   !backups.some(
@@ -47,7 +47,7 @@ export const buildJobButton = (ref: string, cause: string | undefined): FindingB
   return { text, path: paths.guestBackups(ref), isPage: true }
 }
 
-const droppedOut: Rule = {
+const droppedOut: ProblemRule = {
   reads: 'backupLists',
   find: (scene) =>
     scene.snapshot.backups.flatMap((state): Finding | [] => {
@@ -85,7 +85,7 @@ const namesOf = (states: readonly BackupState[]): string => {
 }
 
 /** One incident for the job. It is only worth knowing while other jobs take all its guests. */
-const switchedOff: Rule = {
+const switchedOff: ProblemRule = {
   reads: 'backupLists',
   find(scene) {
     const states = scene.snapshot.backups.filter(

@@ -6,13 +6,18 @@ import { keyOf } from '../../../base/keys.ts'
 import { harmless } from '../../../base/sanitize.ts'
 import { tokenUser } from '../../../base/token-id.ts'
 import { groupName, jobKinds, jobName, useText } from '../../../cluster/backups/words.ts'
-import type { BackupServerState, Datastore, Job, Reading } from '../../../cluster/pbs/types.ts'
+import type {
+  BackupServerState,
+  Datastore,
+  PbsJob,
+  PbsReading,
+} from '../../../cluster/pbs/types.ts'
 import { shareOf } from '../../diagnosis/scene.ts'
 import type { Repair } from '../../repairs/repair.ts'
 import { advice, FACT, failure, lasting, STATE, subject } from '../define.ts'
 import { type Manual, type Reasoned, sh } from '../manual.ts'
 import { datastoreOf } from '../scene.ts'
-import type { Assessment, Finding, Rule, Scene } from '../types.ts'
+import type { Assessment, Finding, ProblemRule, Scene } from '../types.ts'
 import { reasonLine, sentenceLine, usedLine } from '../words.ts'
 
 const OVERDUE_MS = hours(1)
@@ -29,7 +34,7 @@ const serverOf = ({ backupServers = [] }: Scene, object: string) =>
 const serverRule = (
   judge: (server: BackupServerState) => Assessment | undefined,
   sees: (server: BackupServerState) => boolean,
-): Rule => ({
+): ProblemRule => ({
   reads: 'backupServers',
   find: ({ backupServers = [] }) =>
     backupServers.flatMap((server) => {
@@ -46,7 +51,7 @@ const serverRule = (
 })
 
 type Judged = Assessment & { object?: string; name?: string }
-type Around = { scene: Scene; object: string; server: string; reading: Reading }
+type Around = { scene: Scene; object: string; server: string; reading: PbsReading }
 
 const isAvailable = ({ condition }: Datastore): boolean => condition === 'available'
 
@@ -54,7 +59,7 @@ const isAvailable = ({ condition }: Datastore): boolean => condition === 'availa
 const storeRule = (
   judge: (store: Datastore, around: Around) => Judged[],
   sees: (store: Datastore) => boolean = isAvailable,
-): Rule => ({
+): ProblemRule => ({
   reads: 'backupServers',
   find: (scene) =>
     (scene.backupServers ?? []).flatMap(({ name: server, condition, reading }) =>
@@ -184,7 +189,7 @@ const corrupt = storeRule(
   (store) => isAvailable(store) && store.contents!.groups.every(({ snapshots }) => snapshots),
 )
 
-const jobRule = (judge: (job: Job, around: Around) => Assessment | undefined): Rule => {
+const jobRule = (judge: (job: PbsJob, around: Around) => Assessment | undefined): ProblemRule => {
   const onStore = storeRule((store, around) =>
     around.reading.jobs.flatMap((job) => {
       const found = job.store === store.name && isAvailable(store) && judge(job, around)

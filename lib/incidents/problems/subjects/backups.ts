@@ -1,7 +1,7 @@
 /** Backups and copies of guests: missing, old, failed. Templates are not counted. */
 
 import { days, isFresh, minutes } from '../../../base/clock.ts'
-import { isLasting, type Reason } from '../../../base/failures/reasons.ts'
+import { type FailureReason, isLasting } from '../../../base/failures/reasons.ts'
 import { age, dateTime } from '../../../base/format.ts'
 import { isKeyOf, keyOf, parseKey } from '../../../base/keys.ts'
 import { nameOf } from '../../../base/sanitize.ts'
@@ -23,11 +23,11 @@ import { about, isKnownOn } from '../fact-rules.ts'
 import { logEvidence, withReason } from '../log-evidence.ts'
 import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import { onlineNodes, realGuests, seesNode, taskReport } from '../scene.ts'
-import type { Finding, Rule, Scene } from '../types.ts'
+import type { Finding, ProblemRule, Scene } from '../types.ts'
 import { adviseJob, buildJobButton } from './backup-jobs.ts'
 
 /** Only a complete list proves that a backup is missing. */
-const seesBackups: Rule['sees'] = ({ snapshot: { parts, backups }, now }, object) =>
+const seesBackups: ProblemRule['sees'] = ({ snapshot: { parts, backups }, now }, object) =>
   isFresh(parts.backups, now) &&
   areBackupsListed(parts.backups) &&
   !backups.some((b) => (b.isIncomplete || b.isOwnerUnknown) && keyOf('guest', b.vmid) === object)
@@ -48,7 +48,7 @@ const find = (
   })
 }
 
-const missing: Rule = {
+const missing: ProblemRule = {
   reads: 'backupLists',
   find: (scene) =>
     find(scene, ({ last, uncovered, foreign, job }, guest) => {
@@ -72,7 +72,7 @@ const missing: Rule = {
   sees: seesBackups,
 }
 
-const old: Rule<'backupDays'> = {
+const old: ProblemRule<'backupDays'> = {
   reads: 'backupLists',
   find(scene) {
     if (!seesBackups(scene, '')) return []
@@ -127,7 +127,7 @@ const nameIn = ({ snapshot }: Scene, vmid: Vmid): string => {
 
 /** Whether the fact is known on the node of the object: a guest or a node. */
 const seesOnNodeOf =
-  (topic: 'backups' | 'replication'): Rule['sees'] =>
+  (topic: 'backups' | 'replication'): ProblemRule['sees'] =>
   (scene, object) => {
     if (isKeyOf('node', object)) return seesNode(scene, object) && isKnownOn(scene, topic, object)
     const guest = findGuest(scene.snapshot, Number(parseKey(object).ref))
@@ -155,7 +155,7 @@ const runsOn = ({ probes, snapshot }: Scene, node: NodeState): Run[] => {
 
 type Run = BackupRun & { node: NodeState; status?: string | undefined }
 /** `reason` undefined: it succeeded. */
-type Result = { run: Run; reason: Reason | undefined }
+type Result = { run: Run; reason: FailureReason | undefined }
 
 const NO_REPORT = reportOf([])
 
@@ -167,7 +167,7 @@ const lastResults = (scene: Scene): Map<Vmid | string, Result> | undefined => {
   const runs = onlineNodes(scene).flatMap((node) => runsOn(scene, node))
   const last = new Map<Vmid | string, Result>()
   const failing = new Set<Vmid | string>()
-  const note = (key: Vmid | string, run: Run, reason?: Reason): void => {
+  const note = (key: Vmid | string, run: Run, reason?: FailureReason): void => {
     if (reason?.code === 'interrupted') return
     last.set(key, { run, reason })
     if (reason) failing.add(key)
@@ -195,7 +195,7 @@ const hasBackupSince = ({ snapshot }: Scene, vmid: Vmid, since: number): boolean
 }
 
 /** A later backup that works ends the problem. */
-const backupFailed: Rule = {
+const backupFailed: ProblemRule = {
   reads: 'poll',
   find: (scene) =>
     [...(lastResults(scene) ?? [])].flatMap(([key, { run, reason }]): Finding | [] => {
@@ -230,7 +230,7 @@ const backupFailed: Rule = {
   },
 }
 
-const replicationFailed: Rule = {
+const replicationFailed: ProblemRule = {
   reads: 'replication',
   find: (scene) =>
     onlineNodes(scene).flatMap((node) => {

@@ -2,7 +2,7 @@ import type { CephReading } from '../../../cluster/proxmox/ceph/health.ts'
 import { failure, subject, twice } from '../define.ts'
 import { clusterFactRule } from '../fact-rules.ts'
 import type { Reasoned } from '../manual.ts'
-import type { Finding, Rule, Scene } from '../types.ts'
+import type { Finding, ProblemRule, Scene } from '../types.ts'
 import { pageLine } from '../words.ts'
 
 const ceph = { object: 'cluster', name: 'Ceph' }
@@ -18,7 +18,7 @@ const isProven = ({ probes, openOn }: Scene): boolean => {
   return evidence.some(({ key, value }) => key === 'osds' && value === '0')
 }
 
-const cephRule = (judge: (found: CephReading, scene: Scene) => Finding[]): Rule => ({
+const cephRule = (judge: (found: CephReading, scene: Scene) => Finding[]): ProblemRule => ({
   ...clusterFactRule('ceph', judge),
   sees: isProven,
 })

@@ -2,46 +2,48 @@
 import { days } from '../../../base/clock.ts'
 import { count } from '../../../base/format.ts'
 import { nameOf } from '../../../base/sanitize.ts'
-import type { Certificate } from '../../../cluster/proxmox/health.ts'
+import type { NodeCertificate } from '../../../cluster/proxmox/health.ts'
 import { onNode, type Repair } from '../../repairs/repair.ts'
 import { FACT, failure, subject } from '../define.ts'
 import { nodeFactRule } from '../fact-rules.ts'
 import type { ManualFor } from '../manual.ts'
 import { nodeKey } from '../scene.ts'
-import type { Rule, Scene } from '../types.ts'
+import type { ProblemRule, Scene } from '../types.ts'
 
 /** Proxmox renews its own certificates 14 days before their end, and those of ACME 30 days before. */
 const OWN_LATE_DAYS = 12
 const ACME_LATE_DAYS = 28
 const CRIT_DAYS = 3
 
-const limitOf = ({ file, isAcme }: Certificate, certificateDays: number): number =>
+const limitOf = ({ file, isAcme }: NodeCertificate, certificateDays: number): number =>
   isAcme ? ACME_LATE_DAYS : file === 'pve-ssl.pem' ? OWN_LATE_DAYS : certificateDays
 
-const renewalOf = ({ file, isAcme }: Certificate): string =>
+const renewalOf = ({ file, isAcme }: NodeCertificate): string =>
   isAcme
     ? 'See why, with: pvenode acme cert renew'
     : file === 'pve-ssl.pem'
       ? 'Renew it: pvecm updatecerts --force, then systemctl restart pveproxy'
       : 'Upload a new one under System > Certificates.'
 
-const certificate: Rule<'certificateDays'> = nodeFactRule('certificates', (all, node, scene) =>
-  all.flatMap((one) => {
-    const left = Math.floor((one.expiresAt - scene.now) / days(1))
-    if (left >= limitOf(one, scene.thresholds(nodeKey(node)).certificateDays)) return []
-    const when =
-      left < 0 ? 'has expired' : left === 0 ? 'expires today' : `expires in ${count(left, 'day')}`
-    return {
-      says: one.isAcme
-        ? `cannot renew its certificate, which ${when}`
-        : `has a certificate that ${when}`,
-      severity: left < CRIT_DAYS ? ('crit' as const) : ('warn' as const),
-      evidence: [{ label: 'File', value: nameOf(one.file) }],
-      nextStep: renewalOf(one),
-      detail: nameOf(one.file),
-      ...(one.isAcme && { cause: 'acme' }),
-    }
-  }),
+const certificate: ProblemRule<'certificateDays'> = nodeFactRule(
+  'certificates',
+  (all, node, scene) =>
+    all.flatMap((one) => {
+      const left = Math.floor((one.expiresAt - scene.now) / days(1))
+      if (left >= limitOf(one, scene.thresholds(nodeKey(node)).certificateDays)) return []
+      const when =
+        left < 0 ? 'has expired' : left === 0 ? 'expires today' : `expires in ${count(left, 'day')}`
+      return {
+        says: one.isAcme
+          ? `cannot renew its certificate, which ${when}`
+          : `has a certificate that ${when}`,
+        severity: left < CRIT_DAYS ? ('crit' as const) : ('warn' as const),
+        evidence: [{ label: 'File', value: nameOf(one.file) }],
+        nextStep: renewalOf(one),
+        detail: nameOf(one.file),
+        ...(one.isAcme && { cause: 'acme' }),
+      }
+    }),
 )
 
 /** The reading may be older than the return of the API, which proves that the key of the only node works. */

@@ -24,7 +24,7 @@ import { restartService } from '../../repairs/service.ts'
 import { advice, FACT, failure, lasting, subject } from '../define.ts'
 import { explain } from '../explain-outage.ts'
 import { type Reasoned, sh } from '../manual.ts'
-import type { Finding, Rule, Scene } from '../types.ts'
+import type { Finding, ProblemRule, Scene } from '../types.ts'
 import { JARVIS_HOST } from './access.ts'
 
 /** Checks that run once a minute see one outage within this time. */
@@ -153,7 +153,7 @@ export const findingOf = (group: CheckGroup, scene: Scene): Finding[] => {
 }
 
 /** After a start of Jarvis, a check without a result proves nothing. */
-const hasResults: Rule['sees'] = ({ checks = [] }, object) =>
+const hasResults: ProblemRule['sees'] = ({ checks = [] }, object) =>
   !checks.some(
     (state) =>
       state.status === 'pending' &&
@@ -162,7 +162,7 @@ const hasResults: Rule['sees'] = ({ checks = [] }, object) =>
   )
 
 /** A pending check of another service says nothing about this outage. */
-const hasOwnResults: NonNullable<Rule['seesPart']> = (scene, object, detail) => {
+const hasOwnResults: NonNullable<ProblemRule['seesPart']> = (scene, object, detail) => {
   const open = scene
     .openOn?.('check.down', object)
     .find(({ id }) => (id.split(' ')[2] ?? '') === detail)
@@ -172,7 +172,7 @@ const hasOwnResults: NonNullable<Rule['seesPart']> = (scene, object, detail) => 
   return hasResults(own.length > 0 ? { ...scene, checks: own } : scene, object)
 }
 
-const down: Rule = {
+const down: ProblemRule = {
   reads: 'checks',
   find: (scene) => groupFailingChecks(scene).flatMap((group) => findingOf(group, scene)),
   sees: () => true,
@@ -180,7 +180,7 @@ const down: Rule = {
 }
 
 /** A restart or a rollback would not wait for what the service needs. */
-const unknownParent: Rule = {
+const unknownParent: ProblemRule = {
   reads: 'checks',
   find: ({ checks = [], checkNames }) =>
     checks.flatMap((state) => {
@@ -202,7 +202,7 @@ const unknownParent: Rule = {
 }
 
 /** Short-lived certificates are renewed late, so at most the last fifth of their life counts. */
-const expiring: Rule = {
+const expiring: ProblemRule = {
   reads: 'checks',
   find: ({ checks = [], now }) =>
     checks.flatMap((state) => {
@@ -243,7 +243,7 @@ const expiring: Rule = {
 }
 
 /** It would never report an outage, so its owner has to know. */
-const blind: Rule = {
+const blind: ProblemRule = {
   reads: 'checks',
   find: ({ checks = [] }) =>
     checks.flatMap((state) => {

@@ -9,7 +9,7 @@ import { advice, failure, lasting, STATE, subject } from '../define.ts'
 import { lostNodes, nodesOfQuorum, QUORUM_LOST } from '../lost-votes.ts'
 import { onlineNode, type Reasoned } from '../manual.ts'
 import { hasNoSpareVote, onlineNodes, realGuestsOn } from '../scene.ts'
-import type { Evidence, Rule, Scene } from '../types.ts'
+import type { Evidence, ProblemRule, Scene } from '../types.ts'
 import { pageLine, reasonLine } from '../words.ts'
 import { DOCTOR, JARVIS_HOST, restartApi, startApi } from './access.ts'
 import { named as listGuests, waitingGuests, wakeNode } from './nodes.ts'
@@ -17,7 +17,7 @@ import { named as listGuests, waitingGuests, wakeNode } from './nodes.ts'
 const named = ({ name }: ClusterState) => (name ? `Cluster ${nameOf(name)}` : 'The cluster')
 
 /** Stale data: nothing else can be judged then. */
-const unreachable: Rule = {
+const unreachable: ProblemRule = {
   reads: 'poll',
   find({ snapshot: { parts, cluster, nodes, hasClockJumped }, now, sinceOf }) {
     if (hasClockJumped) return []
@@ -64,7 +64,7 @@ const parts = {
 const STORAGES_SILENT_MS = minutes(2)
 
 /** What the tokens or the SSH key of Jarvis do not open. */
-const hidden: Rule = {
+const hidden: ProblemRule = {
   reads: 'poll',
   find: ({ snapshot: { parts: read, nodes }, now, sinceOf }) =>
     Object.entries(parts).flatMap(([part, what]) => {
@@ -96,7 +96,7 @@ const hidden: Rule = {
     isFresh(read.resources, now) && !read.resources.failure,
 }
 
-const quorumUnknown: Rule = {
+const quorumUnknown: ProblemRule = {
   reads: 'poll',
   find({ snapshot: { cluster, parts: read, nodes }, now }) {
     if (cluster.standalone) return []
@@ -117,7 +117,7 @@ const quorumUnknown: Rule = {
   sees: ({ snapshot: { cluster } }) => cluster.quorate !== undefined,
 }
 
-const seesQuorum: Rule['sees'] = ({ snapshot: { parts, cluster }, now }) =>
+const seesQuorum: ProblemRule['sees'] = ({ snapshot: { parts, cluster }, now }) =>
   isFresh(parts.status, now) && cluster.quorate !== undefined
 
 /** A node that boots without quorum starts none of its guests. */
@@ -133,7 +133,7 @@ const listBlocked = (scene: Scene): Evidence[] => {
 }
 
 /** It stays open for the nodes that come back a little after the quorum. */
-const quorumLost: Rule = {
+const quorumLost: ProblemRule = {
   reads: 'poll',
   find(scene) {
     const { cluster, nodes } = scene.snapshot
@@ -173,7 +173,7 @@ const quorumAdvice = ({ quorate }: ClusterState, offline: readonly string[]): st
 const AFTER_ITS_NODES = lasting(seconds(5), STATE.closesAfter)
 
 /** One more lost vote would stop every change. */
-const quorumThin: Rule = {
+const quorumThin: ProblemRule = {
   reads: 'poll',
   find({ snapshot: { cluster, nodes } }) {
     if (!hasNoSpareVote(cluster)) return []

@@ -11,7 +11,7 @@ import { advice, FACT, failure, subject, twice } from '../define.ts'
 import { type Fact, partRule } from '../fact-rules.ts'
 import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import { nodeKey, storageKey } from '../scene.ts'
-import type { Assessment, Rule, Scene } from '../types.ts'
+import type { Assessment, ProblemRule, Scene } from '../types.ts'
 import { pageLine } from '../words.ts'
 
 /** `missing`: the places without a disk, counted from 1. `isDown`: it is broken or inactive. */
@@ -82,7 +82,7 @@ export const diskRule = <K extends 'disks' | 'smart'>(
   topic: K,
   judge: (disks: Fact<K>, node: NodeState, scene: Scene) => Assessment[],
   isJudged: (disks: Fact<K>, name: string, node: NodeState, scene: Scene) => boolean,
-): Rule =>
+): ProblemRule =>
   partRule(
     topic,
     (disks, node, scene) => {

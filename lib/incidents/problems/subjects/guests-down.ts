@@ -1,7 +1,7 @@
 /** Guests that should run and do not. */
 
 import { hours, minutes } from '../../../base/clock.ts'
-import type { Reason } from '../../../base/failures/reasons.ts'
+import type { FailureReason } from '../../../base/failures/reasons.ts'
 import { parseKey } from '../../../base/keys.ts'
 import { nameOf } from '../../../base/sanitize.ts'
 import { findGuest, guestKey, guestName } from '../../../cluster/state/find-guest.ts'
@@ -13,9 +13,9 @@ import { bootFormerKernel, revertNodeChange } from '../../repairs/node.ts'
 import { buildGuestButton, type Repair, type RepairScene, vmidOf } from '../../repairs/repair.ts'
 import { FACT, failure, STATE, subject } from '../define.ts'
 import { logEvidence, withReason } from '../log-evidence.ts'
-import { type ManualFor, sh, type Target } from '../manual.ts'
+import { type ManualFor, type ProblemTarget, sh } from '../manual.ts'
 import { guestRule, taskReport } from '../scene.ts'
-import type { Assessment, Finding, Rule, Scene } from '../types.ts'
+import type { Assessment, Finding, ProblemRule, Scene } from '../types.ts'
 import { pageLine, reasonLine, sentenceLine } from '../words.ts'
 
 /** HA was told to keep it off, or has an incident of its own. */
@@ -94,7 +94,7 @@ const wordsFor = ({ node }: GuestState, { sign, since }: GuestEnd, { probes }: S
 const failedStartWords = (
   guest: GuestState,
   end: GuestEnd,
-  reason: Reason,
+  reason: FailureReason,
   scene: Scene,
 ): Words => {
   const boot = scene.boots?.get(guest.node)
@@ -127,7 +127,7 @@ const failedStartWords = (
 const isRestartedByHa = (guest: GuestState, end: GuestEnd): boolean =>
   guest.ha === 'started' && isCrash(end.sign)
 
-const wordsOf = (guest: GuestState, end: GuestEnd, scene: Scene, reason?: Reason): Words => {
+const wordsOf = (guest: GuestState, end: GuestEnd, scene: Scene, reason?: FailureReason): Words => {
   if (!isRestartedByHa(guest, end))
     return reason ? failedStartWords(guest, end, reason, scene) : wordsFor(guest, end, scene)
   const { says, words, evidence } = wordsFor(guest, end, scene)
@@ -145,7 +145,7 @@ const wordsOf = (guest: GuestState, end: GuestEnd, scene: Scene, reason?: Reason
 const isObstacleGone = (
   guest: GuestState,
   end: GuestEnd,
-  reason: Reason,
+  reason: FailureReason,
   scene: Scene,
 ): boolean | undefined => {
   const { storages, cluster, tasks, parts } = scene.snapshot
@@ -172,7 +172,12 @@ const wasCutOff = ({ vmid, node, kind }: GuestState, { sign }: GuestEnd, scene: 
   )
 }
 
-const mayRestart = (guest: GuestState, end: GuestEnd, scene: Scene, reason?: Reason): boolean => {
+const mayRestart = (
+  guest: GuestState,
+  end: GuestEnd,
+  scene: Scene,
+  reason?: FailureReason,
+): boolean => {
   const policy = scene.restartPolicy?.(guest.vmid) ?? DEFAULT_POLICY
   if (policy === 'no' || !end.shouldRun || isRestartedByHa(guest, end)) return false
   const isGone = reason && isObstacleGone(guest, end, reason, scene)
@@ -183,7 +188,7 @@ const failedStartOf = (
   guest: GuestState,
   end: GuestEnd,
   scene: Scene,
-  reason: Reason,
+  reason: FailureReason,
 ): Finding['failedStart'] => {
   if (isObstacleGone(guest, end, reason, scene)) return undefined
   const at = scene.snapshot.tasks.find(({ upid }) => upid === end.failedStart)?.end ?? end.at
@@ -216,7 +221,7 @@ const kindOf = (guest: GuestState, { sign }: GuestEnd, { sinceOf }: Scene): Down
     sinceOf?.(`${kind} ${guestKey(guest)}`),
   ) ?? (isCrash(sign) ? 'guest.crashed' : 'guest.stopped')
 
-const downRule = (kind: DownKind): Rule => ({
+const downRule = (kind: DownKind): ProblemRule => ({
   reads: 'poll',
   find: (scene) =>
     [...scene.ends.keys()].flatMap((vmid) => {
@@ -284,7 +289,7 @@ const startGuest: Repair = {
 }
 
 /** Containers have a unit of their own; QEMU and qmeventd name a machine by its number. */
-const readLog = ({ cli, vmid }: Target) =>
+const readLog = ({ cli, vmid }: ProblemTarget) =>
   [
     'Read its log',
     cli === 'pct'

@@ -16,7 +16,7 @@ import { advice, failure, LOAD, lasting, STATE, subject, twice } from '../define
 import { nodeFactRule } from '../fact-rules.ts'
 import { type ManualFor, onlineNode, type Reasoned, sh } from '../manual.ts'
 import { guestRule, hasTasks, realGuests } from '../scene.ts'
-import type { Rule, Scene } from '../types.ts'
+import type { ProblemRule, Scene } from '../types.ts'
 import { describeFill, nameDisk, pageLine } from '../words.ts'
 import { MAKE_ROOM, makeRoomInPool, storageLimiting } from '../zfs.ts'
 import { raiseMemory, unwantedEnd } from './guests-down.ts'
@@ -92,7 +92,7 @@ const haError = guestRule(({ ha }) =>
 const canJudgeLock = (scene: Scene, vmid: number): boolean =>
   hasTasks(scene) && !scene.isWorkedOn?.(vmid)
 
-const locked: Rule = {
+const locked: ProblemRule = {
   ...guestRule((guest, scene) =>
     canJudgeLock(scene, guest.vmid) &&
     guest.condition !== 'unknown' &&
@@ -109,7 +109,10 @@ const locked: Rule = {
 }
 
 /** A guest that is off gives no reading. `isOver`: whether its problem ends with it all the same. */
-const whileMeasured = (rule: Rule, isOver: (guest: GuestState, scene: Scene) => boolean): Rule => ({
+const whileMeasured = (
+  rule: ProblemRule,
+  isOver: (guest: GuestState, scene: Scene) => boolean,
+): ProblemRule => ({
   ...rule,
   sees(scene, object) {
     const guest = findGuest(scene.snapshot, Number(parseKey(object).ref))
@@ -149,7 +152,7 @@ const memory = guestRule((guest, { thresholds }) => {
 })
 
 /** Its configuration file was left in the folder of a node that was removed from the cluster. */
-const homeless: Rule = {
+const homeless: ProblemRule = {
   reads: 'poll',
   find: (scene) => {
     const { parts, nodes } = scene.snapshot

@@ -11,7 +11,7 @@ import type { Repair } from '../../repairs/repair.ts'
 import { FACT, failure, lasting, subject } from '../define.ts'
 import { MAX_PER_GUEST } from '../inside-rules.ts'
 import { type ManualFor, type Reasoned, sh } from '../manual.ts'
-import type { Finding, Rule, Scene } from '../types.ts'
+import type { Finding, ProblemRule, Scene } from '../types.ts'
 import { pageLine } from '../words.ts'
 import { loopCommands, loopOf, namesOf } from './inside.ts'
 
@@ -28,7 +28,7 @@ const about = (host: string, { name }: GuestContainer): { object: string; name: 
   name: `${nameOf(name)} on ${nameOf(host)}`,
 })
 
-const sees: Rule['sees'] = (scene, object) =>
+const sees: ProblemRule['sees'] = (scene, object) =>
   listHosts(scene).some(([host]) => object.startsWith(objectOf(host, '')))
 
 const SINCE_START = { key: 'since-start', label: 'Unhealthy since', value: 'its first hour' }
@@ -41,7 +41,7 @@ const mayBeStarting = (scene: Scene, host: string, container: GuestContainer): b
 }
 
 /** Docker never restarts a container because it is unhealthy. */
-const unhealthy: Rule = {
+const unhealthy: ProblemRule = {
   reads: 'hostContainers',
   find: (scene) =>
     listHosts(scene).flatMap(([host, containers]) =>
@@ -94,7 +94,7 @@ export const isMutedOnHost = ({ object, detail }: Finding, scene: Scene): boolea
   )
 }
 
-const loop: Rule = {
+const loop: ProblemRule = {
   reads: 'hostContainers',
   find: (scene) =>
     listHosts(scene).flatMap(([host, containers]) => {

@@ -11,7 +11,7 @@ import { shareOf } from '../../diagnosis/scene.ts'
 import { nodeOf, type Repair, vmidOf } from '../../repairs/repair.ts'
 import { advice, lasting, subject } from '../define.ts'
 import { enter, type Judge, limitedRule, type Repeated } from '../inside-rules.ts'
-import { type Manual, type Reasoned, sh, type Target } from '../manual.ts'
+import { type Manual, type ProblemTarget, type Reasoned, sh } from '../manual.ts'
 import { usage } from '../scene.ts'
 import type { Assessment, Scene } from '../types.ts'
 import { describeFill, nameDisk, pageLine, usedLine } from '../words.ts'
@@ -131,7 +131,7 @@ const growVolume: Repair = {
 }
 
 /** Where Jarvis can run commands in a VM, the card of its repair has those for its own layout. */
-const partitionCommands = ({ vmid, detail, problem }: Target): Manual['commands'] => {
+const partitionCommands = ({ vmid, detail, problem }: ProblemTarget): Manual['commands'] => {
   if (problem.cause !== 'space-by-agent') return []
   const letter = /^([A-Z]):/.exec(detail)?.[1]
   if (!letter) return LINUX_COMMANDS

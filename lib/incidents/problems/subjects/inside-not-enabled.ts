@@ -8,7 +8,7 @@ import { SETTLES_MS } from '../../repairs/service.ts'
 import { advice, FACT, subject } from '../define.ts'
 import { enter, insideRule, type Judge, MAX_PER_GUEST } from '../inside-rules.ts'
 import { type ManualFor, sh } from '../manual.ts'
-import type { Rule } from '../types.ts'
+import type { ProblemRule } from '../types.ts'
 import { pageLine } from '../words.ts'
 
 const listNotEnabled: Judge = ({ notEnabled = [] }, machine) =>
@@ -27,7 +27,7 @@ const listNotEnabled: Judge = ({ notEnabled = [] }, machine) =>
   })
 
 /** After the next boot, the service is off again until Jarvis has started it. */
-const canJudge: NonNullable<Rule['seesPart']> = ({ inside, snapshot }, object, name) =>
+const canJudge: NonNullable<ProblemRule['seesPart']> = ({ inside, snapshot }, object, name) =>
   inside?.(object)?.units?.some((unit) => unit.name === name) ||
   seconds(findMachine(snapshot, object)?.uptime ?? Number.POSITIVE_INFINITY) >= SETTLES_MS
 

@@ -5,7 +5,7 @@ import { harmless } from '../../../base/sanitize.ts'
 import { withoutPaths } from '../../../base/sentences/actions.ts'
 import { failure, ONE_OFF, subject } from '../define.ts'
 import type { Reasoned } from '../manual.ts'
-import type { Evidence, Rule } from '../types.ts'
+import type { Evidence, ProblemRule } from '../types.ts'
 import { reasonLine, sentenceLine } from '../words.ts'
 import { DOCTOR, JARVIS_HOST } from './access.ts'
 
@@ -23,7 +23,7 @@ const listEvidence = (result: string | undefined, reason: string | undefined): E
   ]
 }
 
-const endedBadly: Rule = {
+const endedBadly: ProblemRule = {
   reads: 'poll',
   find: ({ failedJobs = [] }) =>
     failedJobs.map(

@@ -6,10 +6,10 @@ import { advice, FACT, failure, LOAD, subject } from '../define.ts'
 import { judgeNodes, nodeFactRule } from '../fact-rules.ts'
 import type { ManualFor, Reasoned } from '../manual.ts'
 import { nodeKey, seesLoad, seesNode, usage } from '../scene.ts'
-import type { Rule } from '../types.ts'
+import type { ProblemRule } from '../types.ts'
 
 /** Rates come with the network traffic of a node. */
-const seesRates: Rule['sees'] = (scene, object) => {
+const seesRates: ProblemRule['sees'] = (scene, object) => {
   const node = scene.snapshot.nodes.find((n) => nodeKey(n) === object)
   return seesNode(scene, object) && (!node || node.net !== undefined)
 }
@@ -17,7 +17,7 @@ const seesRates: Rule['sees'] = (scene, object) => {
 /** ZFS gives its cache back down to this part of the memory (man 4 zfs, zfs_arc_min). */
 const LEAST_CACHE = 1 / 32
 
-const memory: Rule = {
+const memory: ProblemRule = {
   reads: 'poll',
   find: (scene) =>
     judgeNodes(scene, (node, { memory: limit }) => {
@@ -38,7 +38,7 @@ const memory: Rule = {
   sees: seesLoad,
 }
 
-const cpu: Rule<'cpu'> = {
+const cpu: ProblemRule<'cpu'> = {
   reads: 'poll',
   find: (scene) =>
     judgeNodes(scene, (node, { cpu: limit }) =>
@@ -52,7 +52,7 @@ const cpu: Rule<'cpu'> = {
   sees: seesLoad,
 }
 
-const swap: Rule<'swap'> = {
+const swap: ProblemRule<'swap'> = {
   reads: 'rates',
   find: (scene) =>
     judgeNodes(scene, (node, { swap: limit }) => {
@@ -67,7 +67,7 @@ const swap: Rule<'swap'> = {
   sees: seesRates,
 }
 
-const ioWait: Rule<'ioWait'> = {
+const ioWait: ProblemRule<'ioWait'> = {
   reads: 'rates',
   find: (scene) =>
     judgeNodes(scene, (node, { ioWait: limit }) =>
@@ -98,7 +98,7 @@ const largeLog = nodeFactRule('journal', ({ size }, { root }) =>
     : [],
 )
 
-const log: Rule = {
+const log: ProblemRule = {
   ...largeLog,
   sees: (scene, object) => largeLog.sees(scene, object) && seesLoad(scene, object),
 }

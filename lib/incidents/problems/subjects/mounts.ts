@@ -4,7 +4,7 @@ import { minutes, seconds } from '../../../base/clock.ts'
 import { list } from '../../../base/format.ts'
 import { parseKey } from '../../../base/keys.ts'
 import { harmless, nameOf } from '../../../base/sanitize.ts'
-import type { Keeper } from '../../../cluster/probes/commands/bare-folders.ts'
+import type { FolderKeeper } from '../../../cluster/probes/commands/bare-folders.ts'
 import { mountPathOf } from '../../../cluster/probes/commands/failed-units.ts'
 import { type FstabMount, isMissing } from '../../../cluster/probes/commands/fstab-mounts.ts'
 import { isStartTask } from '../../../cluster/proxmox/tasks/task-types.ts'
@@ -18,7 +18,7 @@ import { FACT, failure, subject } from '../define.ts'
 import { about, isKnownOn } from '../fact-rules.ts'
 import { listGuestsOn, listStoragesOn, needsMount } from '../of-nodes/mount-users.ts'
 import { nodeKey, onlineNodes, seesNode } from '../scene.ts'
-import type { Finding, Rule, Scene } from '../types.ts'
+import type { Finding, ProblemRule, Scene } from '../types.ts'
 import { essentialLine, pageLine, reasonLine } from '../words.ts'
 import { unwantedEnd } from './guests-down.ts'
 
@@ -42,10 +42,10 @@ const findMount = (path: string, node: string, { probes }: Scene): FstabMount | 
   return mounts.isKnown ? mounts.value.find((one) => one.path === path) : undefined
 }
 
-const listKeepers = (path: string, node: string, scene: Scene): Keeper[] =>
+const listKeepers = (path: string, node: string, scene: Scene): FolderKeeper[] =>
   findMount(path, node, scene)?.keepers ?? []
 
-const isApplication = ({ kind }: Keeper): boolean => kind !== 'guest'
+const isApplication = ({ kind }: FolderKeeper): boolean => kind !== 'guest'
 
 /** It only continues an incident, because a namespace may also hide a disk on purpose. */
 const judgeBare = (path: string, node: NodeState, scene: Scene): Finding | [] => {
@@ -138,7 +138,7 @@ const awaitsService = (path: string, node: string, scene: Scene): boolean =>
     return !hasAnswered && scene.now - startedAt < STARTS_MS
   })
 
-const failed: Rule = {
+const failed: ProblemRule = {
   reads: 'failedUnits',
   find: (scene) =>
     onlineNodes(scene).flatMap((node) =>

@@ -2,7 +2,7 @@
 import { isOpen } from '../../diagnosis/scene.ts'
 import { subject } from '../define.ts'
 import { defineOnNodes } from '../inside-rules.ts'
-import type { Rule } from '../types.ts'
+import type { ProblemRule } from '../types.ts'
 import { isMutedOnHost } from './host-containers.ts'
 import { insideProblems } from './inside.ts'
 import { containerProblems } from './inside-containers.ts'
@@ -16,7 +16,7 @@ const loop = defineOnNodes(
 )
 
 /** An open incident stays, because it would otherwise be called resolved. */
-const findUnmutedLoops: Rule['find'] = (scene) =>
+const findUnmutedLoops: ProblemRule['find'] = (scene) =>
   loop.rule
     .find(scene)
     .filter(

@@ -23,7 +23,7 @@ import {
   seesNode,
   usage,
 } from '../scene.ts'
-import type { Evidence, Finding, Rule, Scene } from '../types.ts'
+import type { Evidence, Finding, ProblemRule, Scene } from '../types.ts'
 import { describeFill, pageLine, usedLine } from '../words.ts'
 import { JARVIS_HOST } from './access.ts'
 import { unwantedEnd } from './guests-down.ts'
@@ -32,7 +32,7 @@ import { emptyLog } from './inside-file-systems.ts'
 const titleOf = (node: NodeState) => ({ object: nodeKey(node), name: nameOf(node.name) })
 
 /** A lost node is one problem: its guests are not judged until it is back. */
-const lost: Rule = {
+const lost: ProblemRule = {
   reads: 'poll',
   find: (scene) =>
     lostNodes(scene).map((node) => ({
@@ -47,7 +47,7 @@ const lost: Rule = {
 }
 
 /** Nobody is alerted, unless the restart takes too long: then the node is offline. */
-const asked: Rule = {
+const asked: ProblemRule = {
   reads: 'poll',
   find: ({ snapshot: { nodes } }) =>
     nodes
@@ -67,7 +67,7 @@ const asked: Rule = {
 const RESTART_SHOWN_MS = hours(1)
 
 /** `withRestartStory` adds what is not back, and decides when the owner is told. */
-const restarted: Rule = {
+const restarted: ProblemRule = {
   reads: 'poll',
   find: (scene) =>
     scene.snapshot.nodes.flatMap((node) => {
@@ -113,7 +113,7 @@ const canCarryReadings = ({ snapshot, sinceOf }: Scene): boolean =>
   snapshot.cluster.quorate !== false && sinceOf?.(QUORUM_LOST) === undefined
 
 /** The cluster sees the node, but no new figures come from it: pvestatd has stopped or hangs. */
-const silent: Rule = {
+const silent: ProblemRule = {
   reads: 'poll',
   find: (scene) =>
     isFresh(scene.snapshot.parts.resources, scene.now) && canCarryReadings(scene)
@@ -170,7 +170,7 @@ const guestsOn = (scene: Scene, node: NodeState) => {
 /** Worth knowing before it is a problem: a root disk also holds logs, kernels and templates. */
 const DISK_INFO = 0.7
 
-const disk: Rule = {
+const disk: ProblemRule = {
   reads: 'poll',
   find: (scene) =>
     judgeNodes(scene, (node, { diskWarn, diskCrit }) => {
@@ -198,7 +198,7 @@ const disk: Rule = {
 }
 
 /** Each sensor is compared with its own limits: a warm processor can hide a hot disk. */
-const hot: Rule = {
+const hot: ProblemRule = {
   reads: 'temperatures',
   find: (scene) =>
     judgeNodes(scene, ({ temperatures }) => {
@@ -229,7 +229,7 @@ const mostOverLimit = (sensors: readonly Sensor[]): Sensor | undefined =>
     .sort((a, b) => b.celsius - b.warn - (a.celsius - a.warn))[0]
 
 /** HA keeps guests away from the node until the mode ends. */
-const maintenance: Rule = {
+const maintenance: ProblemRule = {
   reads: 'maintenance',
   find(scene) {
     const found = scene.probes.cluster('maintenance')

@@ -6,7 +6,7 @@ import { paths } from '../../../base/urls.ts'
 import { FACT, failure, subject } from '../define.ts'
 import { clusterFactRule } from '../fact-rules.ts'
 import type { Reasoned } from '../manual.ts'
-import type { Finding, OwnFailure, Rule } from '../types.ts'
+import type { Finding, OwnFailure, ProblemRule } from '../types.ts'
 import { reasonLine } from '../words.ts'
 import { DOCTOR, JARVIS_HOST } from './access.ts'
 
@@ -72,7 +72,7 @@ const WORDS: Record<OwnFailure['part'], Words> = {
   },
 }
 
-const failing: Rule = {
+const failing: ProblemRule = {
   reads: 'poll',
   find: ({ own }) =>
     own.map(({ part, text }) => {

@@ -12,7 +12,7 @@ import { partRule } from '../fact-rules.ts'
 import { type Reasoned, sh } from '../manual.ts'
 import { listGuestsOnPool } from '../pool-causes.ts'
 import { nodeKey, storageKey } from '../scene.ts'
-import type { Assessment, Rule, Scene } from '../types.ts'
+import type { Assessment, ProblemRule, Scene } from '../types.ts'
 import { pageLine } from '../words.ts'
 import { freeOf, MAKE_ROOM, makeRoomInPool, poolName, spaceOf, storagesOnPool } from '../zfs.ts'
 import { counted } from './disk-counters.ts'
@@ -23,7 +23,7 @@ type Judge = (pool: ZfsPool, node: NodeState, scene: Scene) => Assessment[]
 const poolRule = (
   judge: Judge,
   proves: (pool: ZfsPool, disk: string | undefined) => boolean,
-): Rule =>
+): ProblemRule =>
   partRule(
     'zfsPools',
     (pools, node, scene) => pools.flatMap((pool) => judge(pool, node, scene)),
@@ -79,7 +79,7 @@ const suspended = poolRule(({ name, health }, node, scene) => {
 }, isWorking)
 
 /** An earlier reading stays known while the next one fails, as it does on a pool that hangs again. */
-const resumed: Rule = {
+const resumed: ProblemRule = {
   ...suspended,
   sees: (scene, object) =>
     suspended.sees(scene, object) && !scene.probes.node('zfsPools', parseKey(object).ref).failure,

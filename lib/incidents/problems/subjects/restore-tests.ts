@@ -7,7 +7,7 @@ import type { RestoreTest } from '../../../cluster/state/past.ts'
 import { buildGuestButton } from '../../repairs/repair.ts'
 import { advice, FACT, failure, subject } from '../define.ts'
 import { type Reasoned, sh } from '../manual.ts'
-import type { Rule } from '../types.ts'
+import type { ProblemRule } from '../types.ts'
 import { sentenceLine } from '../words.ts'
 
 /** The next step if the copy has booted, but its checks have not passed. */
@@ -22,7 +22,7 @@ const ruleFor = (
   outcome: Exclude<RestoreTest['outcome'], 'passed'>,
   says: string,
   nextStep: string,
-): Rule => ({
+): ProblemRule => ({
   reads: 'poll',
   find: ({ restoreTests = new Map(), snapshot, now }) =>
     [...restoreTests].flatMap(([vmid, test]) => {

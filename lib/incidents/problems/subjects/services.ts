@@ -16,7 +16,7 @@ import { about, factOn, isKnownOn, nodeFactRule } from '../fact-rules.ts'
 import { failedOnNode, restartOnNode } from '../failed-node-units.ts'
 import type { ManualFor, Reasoned } from '../manual.ts'
 import { onlineNodes, realGuestsOn, seesNode } from '../scene.ts'
-import type { Rule, Scene } from '../types.ts'
+import type { ProblemRule, Scene } from '../types.ts'
 import { JARVIS_HOST } from './access.ts'
 
 /** Names that are passed on. A process of a container can call itself anything. */
@@ -116,7 +116,7 @@ const dockerBlocks = nodeFactRule(dockerBlocksGuests, (blocks, node, scene) => {
   ]
 })
 
-const dockerBridges: Rule = {
+const dockerBridges: ProblemRule = {
   ...dockerBlocks,
   sees: (scene, object) =>
     dockerBlocks.sees(scene, object) && listCutOff(parseKey(object).ref, scene).length === 0,
@@ -140,7 +140,7 @@ const SKEW_WARN = 10_000
 const SKEW_CRIT = 300_000
 
 /** If all nodes agree on another time, the clock of this machine is wrong. */
-const clocks: Rule = {
+const clocks: ProblemRule = {
   reads: 'clockAhead',
   find(scene) {
     const read = onlineNodes(scene).flatMap((node) => {

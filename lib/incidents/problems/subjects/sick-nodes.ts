@@ -10,13 +10,13 @@ import { guestName } from '../../../cluster/state/find-guest.ts'
 import type { GuestState, NodeState } from '../../../cluster/state/types.ts'
 import { isOpen } from '../../diagnosis/scene.ts'
 import { finishInstallation, revertNodeChange } from '../../repairs/node.ts'
-import { nodeOf, type Repair, type Step } from '../../repairs/repair.ts'
+import { nodeOf, type Repair, type RepairStep } from '../../repairs/repair.ts'
 import { failure, lasting, subject } from '../define.ts'
 import { about } from '../fact-rules.ts'
 import { type ManualFor, sh } from '../manual.ts'
 import { listUnstarted } from '../of-nodes/unstarted-guests.ts'
 import { nodeKey, seesNode } from '../scene.ts'
-import type { Assessment, Evidence, Finding, Rule, Scene } from '../types.ts'
+import type { Assessment, Evidence, Finding, ProblemRule, Scene } from '../types.ts'
 import { pageLine, reasonLine, sentenceLine } from '../words.ts'
 import { replaceKey } from './certificates.ts'
 import { emptyLog } from './inside-file-systems.ts'
@@ -167,7 +167,7 @@ const judge = (node: NodeState, scene: Scene): Assessment | undefined => {
   }
 }
 
-const sick: Rule = {
+const sick: ProblemRule = {
   reads: 'checkup',
   find(scene) {
     const found = scene.snapshot.nodes.flatMap((node) => {
@@ -201,7 +201,7 @@ const startProxmox: Repair = {
     const node = nodeOf(problem)
     const units = listDeadUnits(problem)
     const starts = (problem.waitingGuests ?? []).map(
-      (vmid): Step => ({ tool: 'guest_start', args: { vmid } }),
+      (vmid): RepairStep => ({ tool: 'guest_start', args: { vmid } }),
     )
     if (problem.cause === 'guests') return starts
     if (units.length === 0 || units[0]!.cause !== problem.cause) return undefined
@@ -211,7 +211,7 @@ const startProxmox: Repair = {
         ? snapshot.cluster.standalone
         : snapshot.nodes.some((one) => one.name === node && one.isProvedAlone)
     if (!isAlone && units.some(({ subject }) => !NODE_UNITS.includes(subject))) return undefined
-    const services = units.map(({ cause, subject: service }): Step => {
+    const services = units.map(({ cause, subject: service }): RepairStep => {
       // Only for these can `service_start` see that they hang.
       const isAsked = ['pve-cluster', 'pvedaemon', 'pveproxy'].includes(service)
       const tool = cause === 'frozen' && !isAsked ? 'service_restart' : 'service_start'

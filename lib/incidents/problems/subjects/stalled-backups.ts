@@ -11,7 +11,7 @@ import { FACT, failure, subject } from '../define.ts'
 import { about, isKnownOn } from '../fact-rules.ts'
 import { type ManualFor, sh } from '../manual.ts'
 import { onlineNodes, seesNode, storageKey } from '../scene.ts'
-import type { Finding, Rule, Scene } from '../types.ts'
+import type { Finding, ProblemRule, Scene } from '../types.ts'
 import { pageLine } from '../words.ts'
 
 const STALLED_MS = minutes(30)
@@ -52,7 +52,7 @@ const doing: Record<Exclude<BackupStep, 'queue'>, string> = {
 const hasEnded = ({ snapshot }: Scene, { upid }: RunningBackup): boolean =>
   snapshot.tasks.some((task) => task.upid === upid && task.outcome !== 'running')
 
-const stalled: Rule = {
+const stalled: ProblemRule = {
   reads: 'runningBackups',
   find: (scene) =>
     onlineNodes(scene).flatMap((node) => {

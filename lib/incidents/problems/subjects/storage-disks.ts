@@ -8,7 +8,7 @@ import { partRule } from '../fact-rules.ts'
 import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import { findMountToRequire } from '../of-nodes/mount-users.ts'
 import { seesStorage, storageKey, usage } from '../scene.ts'
-import type { Assessment, Finding, Rule, Scene } from '../types.ts'
+import type { Assessment, Finding, ProblemRule, Scene } from '../types.ts'
 import { usedLine } from '../words.ts'
 
 const SHUTDOWN_MS = minutes(10)
@@ -20,7 +20,7 @@ const mayBeShuttingDown = (node: string, { snapshot, probes, now }: Scene): bool
   return snapshot.nodes.some(({ name, isGoingDown }) => name === node && isGoingDown)
 }
 
-const lostDisk: Rule = {
+const lostDisk: ProblemRule = {
   reads: 'storageStates',
   find: (scene) =>
     scene.snapshot.storages.flatMap((storage): Finding | [] => {

@@ -1,7 +1,7 @@
 /** Storages: full, filling up, not available. */
 
 import { minutes, seconds } from '../../../base/clock.ts'
-import { isLasting, type Reason } from '../../../base/failures/reasons.ts'
+import { type FailureReason, isLasting } from '../../../base/failures/reasons.ts'
 import { bytes, list, percent } from '../../../base/format.ts'
 import { keyOf, parseKey } from '../../../base/keys.ts'
 import { nameOf } from '../../../base/sanitize.ts'
@@ -21,7 +21,7 @@ import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import { lagsBehindRootDisk } from '../root-disk.ts'
 import { onlineNodes, realGuestsOn, seesStorage, storageConfigOf, storageKey } from '../scene.ts'
 import { findServerOf } from '../storage-servers.ts'
-import type { Finding, Rule, Scene } from '../types.ts'
+import type { Finding, ProblemRule, Scene } from '../types.ts'
 import { pageLine, usedLine } from '../words.ts'
 import { MAKE_ROOM, makeRoomInPool } from '../zfs.ts'
 import { trimPools } from './disks.ts'
@@ -36,7 +36,7 @@ const ROOM_IN_POOL: Record<string, string> = {
   lvmthin: 'If a trim frees too little, extend the pool or move a disk to another storage.',
 }
 
-const full: Rule = {
+const full: ProblemRule = {
   reads: 'poll',
   find: (scene) =>
     available(scene.snapshot.storages).flatMap((storage) => {
@@ -57,7 +57,7 @@ const full: Rule = {
 }
 
 /** By the trend of the last days; a storage that is full already is reported as such. */
-const filling: Rule<'fullInDays'> = {
+const filling: ProblemRule<'fullInDays'> = {
   reads: 'poll',
   find: ({ snapshot, thresholds }) =>
     available(snapshot.storages).flatMap((storage) => {
@@ -82,7 +82,7 @@ const isAway = ({ condition, why }: StorageState): boolean =>
 
 const SHARES: readonly (string | undefined)[] = ['nfs', 'cifs', 'cephfs', 'glusterfs']
 
-const whyAway = (storage: StorageState, scene: Scene): Reason | undefined => {
+const whyAway = (storage: StorageState, scene: Scene): FailureReason | undefined => {
   const node = onlineNodes(scene).find(({ name }) => storage.nodes.includes(name))?.name
   if (!node) return undefined
   const shares = scene.snapshot.storages.filter((one) => isAway(one) && SHARES.includes(one.plugin))
@@ -94,7 +94,7 @@ const whyAway = (storage: StorageState, scene: Scene): Reason | undefined => {
 }
 
 /** Enabled storages that their online nodes cannot use. */
-const away: Rule = {
+const away: ProblemRule = {
   reads: 'storageStates',
   find: (scene) =>
     scene.snapshot.storages
@@ -198,7 +198,7 @@ const poolMissing = clusterFactRule('storageConfigs', (configs, scene) =>
 )
 
 /** A node whose pools cannot be read may still lack one. */
-const seesThinPools: Rule['seesPart'] = (scene, object) => {
+const seesThinPools: ProblemRule['seesPart'] = (scene, object) => {
   const configs = scene.probes.cluster('storageConfigs')
   const config =
     configs.isKnown && configs.value.find(({ storage }) => keyOf('storage', storage) === object)

@@ -15,7 +15,7 @@ import { failure, ONE_OFF, subject } from '../define.ts'
 import { logEvidence, withReason } from '../log-evidence.ts'
 import { type Reasoned, sh } from '../manual.ts'
 import { taskReport } from '../scene.ts'
-import type { Rule, Scene } from '../types.ts'
+import type { ProblemRule, Scene } from '../types.ts'
 
 const SHOWN_MS = hours(1)
 /** Proxmox refreshes them once a day at a random time, so the next failure continues the incident. */
@@ -59,7 +59,7 @@ const suspects = ({ snapshot: { tasks }, now, isCopy }: Scene): TaskState[] =>
       !isRepeated(t, tasks),
   )
 
-const failed: Rule = {
+const failed: ProblemRule = {
   reads: 'poll',
   find: (scene) =>
     suspects(scene).flatMap((task) => {

@@ -14,7 +14,7 @@ import { type Repair, vmidOf } from '../../repairs/repair.ts'
 import { failure, lasting, STATE, subject } from '../define.ts'
 import { type ManualFor, sh } from '../manual.ts'
 import { guestRule } from '../scene.ts'
-import type { Rule, Scene } from '../types.ts'
+import type { ProblemRule, Scene } from '../types.ts'
 import { resumeGuest } from './guests.ts'
 
 /** A VM that works sends a packet or touches its disk within this time. */
@@ -29,7 +29,7 @@ const isChecked = (guest: GuestState, scene: Scene): boolean =>
   checksOf(guest, scene).some(({ check, isPaused }) => check.type !== 'push' && !isPaused)
 
 /** A VM is well only once it has answered. Proxmox calls it running from the first second of its boot. */
-const untilSeen = (rule: Rule): Rule => ({
+const untilSeen = (rule: ProblemRule): ProblemRule => ({
   ...rule,
   reads: 'inside',
   sees(scene, object) {

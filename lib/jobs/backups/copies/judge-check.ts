@@ -3,7 +3,7 @@ import { keyOf } from '../../../base/keys.ts'
 import { nameOf } from '../../../base/sanitize.ts'
 import { parseRef } from '../../../base/sites.ts'
 import type { Check, CheckState } from '../../../cluster/checks/types.ts'
-import type { Inside, Owner } from '../../../cluster/inside/types.ts'
+import type { Inside, ServiceOwner } from '../../../cluster/inside/types.ts'
 import { askInside } from '../../../incidents/diagnosis/evidence/ask-inside.ts'
 import { isSameService, portsToAsk } from '../../../incidents/diagnosis/evidence/target.ts'
 import type { JobSite } from '../../steps/types.ts'
@@ -18,7 +18,7 @@ export type Asking = {
 }
 
 /** `isFinal`: systemd has given up. */
-export type Fault = {
+export type CopyFault = {
   text: string
   isFinal?: boolean
   isStarting?: boolean
@@ -26,16 +26,18 @@ export type Fault = {
 }
 
 /** With `starts`, the service runs, but Jarvis could not put the question of its check to it. */
-type Verdict = 'passes' | 'starts' | Fault
+type Verdict = 'passes' | 'starts' | CopyFault
 
 /** A proxy answers with these if it cannot reach the application. */
 const GATEWAY_ERRORS = [502, 503, 504]
-const CLOSED: Fault = { text: 'its port is closed' }
+const CLOSED: CopyFault = { text: 'its port is closed' }
 
-export const namedOwner = ({ check: { unit, container }, owner }: CheckState): Owner | undefined =>
-  unit || container ? owner : undefined
+export const namedOwner = ({
+  check: { unit, container },
+  owner,
+}: CheckState): ServiceOwner | undefined => (unit || container ? owner : undefined)
 
-const stateOf = ({ kind, name }: Owner, { units, containers }: Inside): string | undefined =>
+const stateOf = ({ kind, name }: ServiceOwner, { units, containers }: Inside): string | undefined =>
   (kind === 'unit' ? units : containers)?.find((one) => one.name === name)?.state
 
 const describeWrongPage = ({ json, invertKeyword }: Check): string => {

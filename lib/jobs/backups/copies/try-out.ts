@@ -17,7 +17,7 @@ import { isRunning } from '../../steps/power.ts'
 import { readSettings } from '../../steps/settings.ts'
 import type { JobSite, Step } from '../../steps/types.ts'
 import { createContainerStarter } from './containers.ts'
-import { type Asking, type Fault, judgeCheck, namedOwner } from './judge-check.ts'
+import { type Asking, type CopyFault, judgeCheck, namedOwner } from './judge-check.ts'
 import type { Copy } from './store.ts'
 
 /** Without a network, a guest can wait two minutes for DHCP. */
@@ -56,7 +56,12 @@ export const whyUnchecked = (
 }
 
 /** `watchedMs`: for how long it has worked already. `isBlind`: the text says why nothing was checked. */
-export type Tried = { proof: RestoreTest['proof']; text: string; watchedMs: number; isBlind?: true }
+export type TriedCopy = {
+  proof: RestoreTest['proof']
+  text: string
+  watchedMs: number
+  isBlind?: true
+}
 
 const broken = (text: string): AppError => new AppError('failed', text, { code: 'bad-backup' })
 
@@ -129,7 +134,7 @@ export const tryOut = async (
   copy: Copy,
   checks: readonly CheckState[],
   original?: Original,
-): Promise<Tried> => {
+): Promise<TriedCopy> => {
   const { ssh, clock } = site
   const demandRunning = async (): Promise<void> => {
     if (!(await isRunning(site, copy))) throw broken('The copy has stopped by itself.')
@@ -155,7 +160,7 @@ export const tryOut = async (
   }
   let upAt: number | undefined
   let hasLooked = false
-  const unchecked = (obstacle: Obstacle): Tried => {
+  const unchecked = (obstacle: Obstacle): TriedCopy => {
     // Only the agent of a VM proves a boot; a container that refuses the script merely runs.
     const proof = copy.kind === 'qemu' && obstacle !== 'agent-silent' ? 'boot' : 'start'
     return {
@@ -182,7 +187,7 @@ export const tryOut = async (
     // A copy that has shown its inside once must pass its checks.
     const refusal = typeof found === 'string' && isRefusal(found) && !hasLooked ? found : undefined
     const answers = inside ?? refusal
-    const failures: Fault[] = answers ? [] : [{ text: 'it does not answer' }]
+    const failures: CopyFault[] = answers ? [] : [{ text: 'it does not answer' }]
     const failing: string[] = []
     const unasked: string[] = []
     for (const state of inside ? checks : []) {

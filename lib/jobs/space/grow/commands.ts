@@ -3,10 +3,10 @@
 import { MiB } from '../../../cluster/proxmox/guest-sizes.ts'
 import { sh } from '../../../incidents/problems/manual.ts'
 import {
+  type DiskLayout,
   diskOf,
   extendedAround,
   type Layer,
-  type Layout,
   type Partition,
   partitionOf,
   partitionsBehind,
@@ -18,14 +18,19 @@ const buildSfdisk = (line: string, disk: string, number: number): string =>
   `echo '${line}' | ${SFDISK} -N ${number} ${disk}`
 
 /** Returns the swap partition if nothing else lies behind this one. */
-export const findSwapBehind = (layout: Layout, partition: Partition): Partition | undefined => {
+export const findSwapBehind = (layout: DiskLayout, partition: Partition): Partition | undefined => {
   const [swap, ...others] = partitionsBehind(layout, partition).filter((one) => !one.isExtended)
   const isAlone = others.length === 0 && !extendedAround(layout, partition)
   return isAlone && swap?.swapUuid ? swap : undefined
 }
 
 /** The new swap partition gets the UUID of the old one, by which fstab and the initramfs find it. */
-const moveSwap = (layout: Layout, partition: Partition, swap: Partition, to: number): string[] => {
+const moveSwap = (
+  layout: DiskLayout,
+  partition: Partition,
+  swap: Partition,
+  to: number,
+): string[] => {
   const disk = diskOf(layout).path
   const sector = layout.table?.sector ?? 512
   const extended = extendedAround(layout, swap)
@@ -46,12 +51,17 @@ const moveSwap = (layout: Layout, partition: Partition, swap: Partition, to: num
 }
 
 /** An extended partition must grow before the logical one inside it. */
-export const numbersToGrow = (layout: Layout, partition: Partition): number[] => {
+export const numbersToGrow = (layout: DiskLayout, partition: Partition): number[] => {
   const extended = extendedAround(layout, partition)
   return extended ? [extended.number, partition.number] : [partition.number]
 }
 
-const growPartition = (layout: Layout, { path }: Layer, disk: string, to?: number): string[] => {
+const growPartition = (
+  layout: DiskLayout,
+  { path }: Layer,
+  disk: string,
+  to?: number,
+): string[] => {
   const partition = partitionOf(layout)
   if (partition?.path !== path) return [`parted ${disk} resizepart ${/\d+$/.exec(path)?.[0]} 100%`]
   const swap = findSwapBehind(layout, partition)
@@ -62,7 +72,7 @@ const growPartition = (layout: Layout, { path }: Layer, disk: string, to?: numbe
   ]
 }
 
-const growLayer = (layout: Layout, layer: Layer, below: string, to?: number): string[] => {
+const growLayer = (layout: DiskLayout, layer: Layer, below: string, to?: number): string[] => {
   const { type, path } = layer
   if (type === 'part') return growPartition(layout, layer, below, to)
   if (type === 'crypt') return [`cryptsetup resize ${path}`]
@@ -71,14 +81,14 @@ const growLayer = (layout: Layout, layer: Layer, below: string, to?: number): st
 }
 
 /** Returns undefined for a type that Jarvis does not know. */
-export const buildFileSystemCommand = ({ type, mount, layers }: Layout): string | undefined => {
+export const buildFileSystemCommand = ({ type, mount, layers }: DiskLayout): string | undefined => {
   if (type === 'ext3' || type === 'ext4') return `resize2fs ${layers[0].path}`
   if (type === 'xfs') return sh`xfs_growfs -d ${mount}`
   return type === 'btrfs' ? sh`btrfs filesystem resize max ${mount}` : undefined
 }
 
 /** `to` is the size that the disk will have, if that is known. */
-export const listCommands = (layout: Layout, to?: number): string[] => {
+export const listCommands = (layout: DiskLayout, to?: number): string[] => {
   const { layers } = layout
   const steps = layers.map((layer, i) => growLayer(layout, layer, layers[i + 1]?.path ?? '', to))
   const last = buildFileSystemCommand(layout)

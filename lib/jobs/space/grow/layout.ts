@@ -21,9 +21,9 @@ export type Partition = {
   swapUuid: string | undefined
 }
 
-export type Table = { label: 'gpt' | 'dos'; sector: number; partitions: Partition[] }
+export type PartitionTable = { label: 'gpt' | 'dos'; sector: number; partitions: Partition[] }
 
-export type Layout = {
+export type DiskLayout = {
   mount: string
   type: string
   isWritable: boolean
@@ -35,7 +35,7 @@ export type Layout = {
   /** These are all disks of the VM. */
   disks: GuestDisk[]
   /** The table is that of the last layer. It is undefined unless it is GPT or MBR. */
-  table: Table | undefined
+  table: PartitionTable | undefined
   /** A plain logical volume is no snapshot, origin, mirror or thin volume. */
   volume: { isPlain: boolean; physicalSize: number; free: number } | undefined
   lackingPrograms: string[]
@@ -55,7 +55,7 @@ const findRows = (output: string, pattern: string): string[][] =>
 const findNumbers = (output: string, word: string): number[] =>
   findRows(output, String.raw`${word} ([\d ]+)`)[0]?.[0]?.split(' ').map(Number) ?? []
 
-const parseTable = (output: string): Table | undefined => {
+const parseTable = (output: string): PartitionTable | undefined => {
   const label = findRows(output, 'table label: (.*)')[0]?.[0]
   const [sector] = findNumbers(output, 'sector')
   if ((label !== 'gpt' && label !== 'dos') || !sector) return undefined
@@ -73,13 +73,13 @@ const parseTable = (output: string): Table | undefined => {
   return isWhole ? { label, sector, partitions } : undefined
 }
 
-const parseVolume = (output: string): Layout['volume'] => {
+const parseVolume = (output: string): DiskLayout['volume'] => {
   const [attributes, size, free] = findRows(output, String.raw`volume (\S+) (\d+) (\d+)`)[0] ?? []
   if (!attributes) return undefined
   return { isPlain: attributes.startsWith('-w'), physicalSize: Number(size), free: Number(free) }
 }
 
-export const parseLayout = (output: string, mount: string): Layout | LayoutFault => {
+export const parseLayout = (output: string, mount: string): DiskLayout | LayoutFault => {
   if (output.trim() === 'busy') return 'busy'
   if (!output.trimEnd().endsWith(END.trim())) return 'no-answer'
   const lackingPrograms = findRows(output, String.raw`lacks (\w{1,20})`).flat()
@@ -115,19 +115,19 @@ export const readLayout = async (
   ssh: Pick<Ssh, 'exec'>,
   vm: GuestRef,
   mount: string,
-): Promise<Layout | LayoutFault> => {
+): Promise<DiskLayout | LayoutFault> => {
   const { stdout } = await runOn(ssh, vm, { script: LAYOUT, args: [mount], timeoutMs: READ_MS })
   return parseLayout(stdout, mount)
 }
 
-export const diskOf = ({ layers }: Layout): Layer => layers.at(-1) ?? layers[0]
+export const diskOf = ({ layers }: DiskLayout): Layer => layers.at(-1) ?? layers[0]
 
-export const partitionOf = ({ layers, table }: Layout): Partition | undefined =>
+export const partitionOf = ({ layers, table }: DiskLayout): Partition | undefined =>
   table?.partitions.find(({ path }) => path === layers.at(-2)?.path)
 
 /** A logical partition of MBR lies inside the extended one. */
-export const extendedAround = ({ table }: Layout, { start, end }: Partition) =>
+export const extendedAround = ({ table }: DiskLayout, { start, end }: Partition) =>
   table?.partitions.find((one) => one.isExtended && one.start < start && one.end >= end)
 
-export const partitionsBehind = ({ table }: Layout, { start }: Partition): Partition[] =>
+export const partitionsBehind = ({ table }: DiskLayout, { start }: Partition): Partition[] =>
   table?.partitions.filter((one) => one.start > start) ?? []

@@ -1,7 +1,7 @@
 /** Decides how a file system of a VM gets more room, and who does which part. Pure; sizes in bytes. */
 import { GiB, MiB } from '../../../cluster/proxmox/guest-sizes.ts'
 import { buildFileSystemCommand, findSwapBehind, listCommands, numbersToGrow } from './commands.ts'
-import { diskOf, type Layout, partitionOf, partitionsBehind } from './layout.ts'
+import { type DiskLayout, diskOf, partitionOf, partitionsBehind } from './layout.ts'
 import { ROUNDING } from './match.ts'
 
 /** `to` is the size of the disk afterwards. It stays the same where the disk has unused room. */
@@ -22,16 +22,16 @@ export const stepFor = (size: number): number => Math.max(2, Math.ceil(size / 4 
 const nextSize = (size: number): number => Math.ceil(size / GiB) * GiB + stepFor(size)
 
 /** This is well below a step, so the room that an interrupted request has added is always enough. */
-const isEnough = (room: number, { size }: Layout): boolean => room >= Math.max(GiB, size / 10)
+const isEnough = (room: number, { size }: DiskLayout): boolean => room >= Math.max(GiB, size / 10)
 
-const stackOf = ({ layers }: Layout): string =>
+const stackOf = ({ layers }: DiskLayout): string =>
   layers
     .slice(0, -1)
     .map(({ type }) => type)
     .join(' ')
 
 /** Returns why a larger disk alone is of no use, or why Jarvis cannot tell which disk to enlarge. */
-export const findDeadEnd = (layout: Layout): DeadEnd | undefined => {
+export const findDeadEnd = (layout: DiskLayout): DeadEnd | undefined => {
   const { layers, table, type, volume } = layout
   const partition = partitionOf(layout)
   const stack = stackOf(layout)
@@ -56,7 +56,7 @@ export const findDeadEnd = (layout: Layout): DeadEnd | undefined => {
   return undefined
 }
 
-const whyLeftToOwner = (layout: Layout): string | undefined => {
+const whyLeftToOwner = (layout: DiskLayout): string | undefined => {
   const partition = partitionOf(layout)
   const needed = ['flock', 'partx', layout.type === 'xfs' ? 'xfs_growfs' : 'resize2fs']
   const lacking = needed.find((name) => layout.lackingPrograms.includes(name))
@@ -66,7 +66,7 @@ const whyLeftToOwner = (layout: Layout): string | undefined => {
   return lacking && `The VM lacks the program ${lacking}.`
 }
 
-const planForJarvis = (layout: Layout, from: number): GrowPlan => {
+const planForJarvis = (layout: DiskLayout, from: number): GrowPlan => {
   const { mount, size, layers, volume } = layout
   const [top, physical] = layers
   const partition = partitionOf(layout)
@@ -83,7 +83,7 @@ const planForJarvis = (layout: Layout, from: number): GrowPlan => {
 }
 
 /** Takes a layout without a dead end, and the size that its disk has in Proxmox. */
-export const planGrowth = (layout: Layout, from: number): GrowPlan => {
+export const planGrowth = (layout: DiskLayout, from: number): GrowPlan => {
   const why = whyLeftToOwner(layout)
   if (!why && !layout.isHomeAssistant) return planForJarvis(layout, from)
   const ends = partitionOf(layout) && layout.table?.partitions.map(({ end }) => end)

@@ -7,7 +7,7 @@ import { isFileOf } from '../../../cluster/changes/services/compare.ts'
 import type { ServiceState } from '../../../cluster/changes/services/types.ts'
 import { isSecretOfProxmox } from '../../../cluster/inside/node-secrets.ts'
 import { machineKey } from '../../../cluster/machine.ts'
-import type { Place } from '../types.ts'
+import type { TrialPlace } from '../types.ts'
 
 const OF_LOGINS =
   /authorized_keys|\/etc\/pve\/(?:user\.cfg|domains\.cfg|authkey)|sudoers|\/\.ssh\/|\/etc\/(?:ssh|dropbear|pam\.d|security|polkit-1|doas\.d)\/|\/etc\/(?:passwd|group|doas\.conf|sudo\.conf|ld\.so\.preload)-?$|\/g?shadow(?:-|\.bak)?$/
@@ -17,12 +17,12 @@ const OF_JARVIS = /\/jarvis(?:[/.]|-kept|$)/i
 
 export const isLog = (path: string): boolean => /^\/var\/log\/|\.(?:log|err)(?:\.\d)?$/.test(path)
 
-export const listServicesOf = ({ site, guest }: Place, path: string): ServiceState[] =>
+export const listServicesOf = ({ site, guest }: TrialPlace, path: string): ServiceState[] =>
   (site.changes.surveyOf(machineKey(guest.ref))?.services ?? []).filter((one) =>
     isFileOf(one, path),
   )
 
-const isOfJarvis = (at: Place, path: string): boolean => {
+const isOfJarvis = (at: TrialPlace, path: string): boolean => {
   const services = listServicesOf(at, path)
   if (services.some(({ name, image }) => /jarvis/i.test(`${name} ${image?.tag}`))) return true
   const isOfNode = at.guest.ref.kind === 'node' && findArea(path) !== undefined
@@ -33,7 +33,7 @@ const isOfJarvis = (at: Place, path: string): boolean => {
   )
 }
 
-const whyClosed = (at: Place, path: string): string | undefined => {
+const whyClosed = (at: TrialPlace, path: string): string | undefined => {
   if (isSecretOfProxmox(path)) return 'holds secrets of Proxmox'
   if (OF_LOGINS.test(path)) return 'decides who may log in'
   if (findArea(path) === 'raw-lines') return 'holds the settings of a guest'
@@ -42,7 +42,7 @@ const whyClosed = (at: Place, path: string): string | undefined => {
   return isOfJarvis(at, path) ? 'may belong to Jarvis itself' : undefined
 }
 
-export const requireOpen = (at: Place, path: string): void => {
+export const requireOpen = (at: TrialPlace, path: string): void => {
   const why = whyClosed(at, path)
   if (why)
     throw new AppError('forbidden', `${path} ${why}, so Jarvis neither reads nor edits it.`, {
@@ -52,11 +52,11 @@ export const requireOpen = (at: Place, path: string): void => {
 }
 
 /** The commands in a crontab often carry tokens without a name, which no mask finds. */
-const isCrontabOfNode = ({ guest }: Place, path: string): boolean =>
+const isCrontabOfNode = ({ guest }: TrialPlace, path: string): boolean =>
   guest.ref.kind === 'node' && findArea(path) === 'cron'
 
 /** Lists the configuration and log files that the last survey has found. */
-export const listTiedFiles = (at: Place): string[] =>
+export const listTiedFiles = (at: TrialPlace): string[] =>
   Object.entries(at.site.changes.surveyOf(machineKey(at.guest.ref))?.files ?? {})
     .filter(([path, { type, id }]) => type !== 'folder' && (id || isLog(path)))
     .map(([path]) => path)
@@ -64,14 +64,14 @@ export const listTiedFiles = (at: Place): string[] =>
     .sort()
 
 /** Debian names the folder of a log like that of the configuration, which may differ from the unit, as with Samba. */
-const isLogOfService = (at: Place, path: string): boolean =>
+const isLogOfService = (at: TrialPlace, path: string): boolean =>
   isLog(path) &&
   [path, path.replace(/^\/var\/log\/(?=.+\/)/, '/etc/')].some(
     (one) => listServicesOf(at, one).length > 0,
   )
 
 /** `path` has no link in it. */
-export const isTied = (at: Place, path: string): boolean => {
+export const isTied = (at: TrialPlace, path: string): boolean => {
   const { excluded } = at.site.changes.ownPathsOf(machineKey(at.guest.ref))
   if (excluded.some((one) => isBelow(path, one))) return false
   return listTiedFiles(at).includes(path) || isLogOfService(at, path)

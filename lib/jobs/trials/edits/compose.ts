@@ -6,7 +6,7 @@ import { PREFIX } from '../../../cluster/inside/compose.ts'
 import { guestScript } from '../../../cluster/machine.ts'
 import { PRELUDE, runScript } from '../run.ts'
 import { listComposeFiles } from '../services.ts'
-import type { InGuest, Start } from '../types.ts'
+import type { InGuest, ServiceStart } from '../types.ts'
 
 const NAME = /^\w[\w.-]*$/
 
@@ -41,7 +41,7 @@ echo end`,
 /** Adds the new services to the starts of their project, and returns the sentences for the card. */
 export const planProject = async (
   at: InGuest,
-  starts: Start[],
+  starts: ServiceStart[],
   { path, before, after }: { path: string; before: string; after: string },
 ): Promise<string[]> => {
   const ofCompose = starts.filter(({ how }) => how === 'compose')

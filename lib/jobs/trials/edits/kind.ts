@@ -17,7 +17,7 @@ import { readText } from './read.ts'
 import { HIDDEN, restoreText, type ShownText, showText } from './shown-text.ts'
 
 /** `to` has no id, because an id that equals that of `from` would confirm a guessed password. */
-type Part = (FileWrite & EditedFile)[]
+type EditsPart = (FileWrite & EditedFile)[]
 
 const NEW_FILE: FileVersion = { type: 'file', uid: 0, gid: 0, mode: '644' }
 
@@ -55,13 +55,13 @@ const warnOfOtherValues = (path: string, present: ShownText, kept: ShownText): s
   ]
 }
 
-const plan: TrialKind<Part>['plan'] = async (request) => {
+const plan: TrialKind<EditsPart>['plan'] = async (request) => {
   const { files } = request
   if (!files) return undefined
   const paths = files.map(({ path }) => path)
   const warnings = warnOfManagers(await inspectFiles(request, paths, 'brief'), 'undo this edit')
-  const part: Part = []
-  const listings: PlannedPart<Part>['listings'] = []
+  const part: EditsPart = []
+  const listings: PlannedPart<EditsPart>['listings'] = []
   const starts = listStarts(
     request,
     paths.map((path) => ({
@@ -107,7 +107,7 @@ const plan: TrialKind<Part>['plan'] = async (request) => {
   }
 }
 
-export const editsKind: TrialKind<Part> = {
+export const editsKind: TrialKind<EditsPart> = {
   ...filesKind,
   plan,
   keep: (run, part) =>

@@ -7,7 +7,7 @@ import { LARGEST_FILE } from '../../../cluster/changes/services/scripts.ts'
 import type { FileVersion } from '../../../cluster/changes/types.ts'
 import { guestScript } from '../../../cluster/machine.ts'
 import { PRELUDE, refuseFor, runScript } from '../run.ts'
-import type { Place } from '../types.ts'
+import type { TrialPlace } from '../types.ts'
 import { requireOpen } from './access.ts'
 
 /** Prints the path without its links, also if its last parts do not exist yet. */
@@ -39,7 +39,7 @@ printf '\\nend\\n'`,
 
 /** Throws `forbidden` if the path is closed, or leads to a file that is. */
 export const resolveFile = async (
-  at: Place,
+  at: TrialPlace,
   given: string,
 ): Promise<{ path: string; exists: boolean }> => {
   requireOpen(at, given)
@@ -51,7 +51,7 @@ export const resolveFile = async (
 }
 
 export const readText = async (
-  at: Place,
+  at: TrialPlace,
   path: string,
   wanted: 'whole' | 'end',
 ): Promise<{ content: string; version: FileVersion }> => {

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto'
 import { someOf } from '../../../base/format.ts'
 import { findArea } from '../../../cluster/changes/node-files.ts'
 import { canCreateAgain, isLostFolder } from '../../../cluster/changes/services/compare.ts'
-import type { Difference } from '../../../cluster/changes/types.ts'
+import type { RevertDiff } from '../../../cluster/changes/types.ts'
 import { machineKey } from '../../../cluster/machine.ts'
 import { locateKept } from '../home-assistant/supervisor.ts'
 import { narrowToRawLines } from '../node/raw-lines.ts'
@@ -17,12 +17,12 @@ import { whyNotFormerImages } from './databases.ts'
 import { findFirstChange, narrowToLines, warnOfOtherChanges, warnOfOtherLines } from './extent.ts'
 import {
   findPresent,
+  type InspectedFile,
   inspectFiles,
   isSameVersion,
   listStarts,
   listSubjects,
   type Present,
-  type Subject,
   warnOfManagers,
 } from './inspect.ts'
 import { readBack } from './read-back.ts'
@@ -30,7 +30,7 @@ import { KEEP_FILES, RETURN_FILES, WRITE_FILES } from './scripts.ts'
 
 const planWrite = (
   { site, backup }: TrialRequest,
-  { how, before, after }: Subject,
+  { how, before, after }: InspectedFile,
   { real: path, version: from }: Present,
 ): FileWrite | undefined => {
   if (how !== 'unproved' && isSameVersion(from, before)) return undefined
@@ -50,7 +50,7 @@ const planWrite = (
 /** The kind for versions judges the images that go back with their file. */
 const requireSameDatabases = (
   { site, guest, changes }: TrialRequest,
-  { services }: Subject,
+  { services }: InspectedFile,
   { to }: FileWrite,
 ): void => {
   const judged = changes.flatMap((one) => (one.kind === 'image' ? (one.services ?? []) : []))
@@ -91,7 +91,7 @@ const plan: TrialKind<FileWrite[]>['plan'] = async (request) => {
   )
   const losses: string[] = []
   const writes: FileWrite[] = []
-  const differences: Difference[] = []
+  const differences: RevertDiff[] = []
   const extents: string[] = []
   for (const subject of subjects) {
     const write = planWrite(request, subject, findPresent(request, output, subject.path))

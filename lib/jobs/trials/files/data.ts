@@ -1,8 +1,8 @@
 /** An application that finds no data begins anew, and passes its checks. So a revert must not lead it away from its data. */
 import { isBelow } from '../../../base/sanitize.ts'
 import {
+  type DataRollback,
   describeUnrecorded,
-  type GoingBack,
   inspectData,
   inspectMigration,
 } from '../../../cluster/changes/data/inspect.ts'
@@ -14,7 +14,7 @@ import { guestScript, machineKey } from '../../../cluster/machine.ts'
 import { PRELUDE, refuseFor, runScript } from '../run.ts'
 import type { FileWrite, InGuest, TrialRequest } from '../types.ts'
 import { refuseLoss } from '../versions/data.ts'
-import type { Subject } from './inspect.ts'
+import type { InspectedFile } from './inspect.ts'
 
 const MOST_PLACES = 20
 
@@ -39,7 +39,7 @@ echo end`,
 /** The survey knows a default folder that no file names, and the guest knows a disk that no survey reads. */
 export const requireDataInPlace = async (
   at: InGuest,
-  { services }: Pick<Subject, 'services'>,
+  { services }: Pick<InspectedFile, 'services'>,
   { path, from, to }: FileWrite,
 ): Promise<void> => {
   const { changes } = at.site
@@ -64,8 +64,8 @@ export const requireDataInPlace = async (
  */
 export const requireDataOfProgram = async (
   { site, guest, changes, service }: TrialRequest,
-  subjects: readonly Pick<Subject, 'path' | 'services'>[],
-): Promise<{ warnings: string[]; going?: GoingBack | undefined }> => {
+  subjects: readonly Pick<InspectedFile, 'path' | 'services'>[],
+): Promise<{ warnings: string[]; going?: DataRollback | undefined }> => {
   const [first] = changes
   // The kind for versions compares the data for a whole release.
   if (!first || changes.some(({ kind }) => kind !== 'files')) return { warnings: [] }

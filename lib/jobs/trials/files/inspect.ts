@@ -14,14 +14,18 @@ import { isJarvis } from '../../updates/images/own-guest.ts'
 import { requireWritable } from '../node/access.ts'
 import { refuseFor, runScript } from '../run.ts'
 import { listComposeFiles, toOwner } from '../services.ts'
-import type { InGuest, Start, TrialRequest } from '../types.ts'
+import type { InGuest, ServiceStart, TrialRequest } from '../types.ts'
 import { INSPECT } from './scripts.ts'
 
 /** `before` is that of the earliest change, and `after` that of the latest. `at`: when the earliest began (ms). */
-export type Subject = FileChange & { at: number; isOfContent: boolean; services: readonly string[] }
+export type InspectedFile = FileChange & {
+  at: number
+  isOfContent: boolean
+  services: readonly string[]
+}
 
-export const listSubjects = ({ changes, site, guest, backup }: TrialRequest): Subject[] => {
-  const subjects = new Map<string, Subject>()
+export const listSubjects = ({ changes, site, guest, backup }: TrialRequest): InspectedFile[] => {
+  const subjects = new Map<string, InspectedFile>()
   const present = site.changes.surveyOf(machineKey(guest.ref))?.files ?? {}
   for (const { kind, items, earliest, services = [] } of changes)
     for (const recorded of kind === 'files' ? items : []) {
@@ -90,7 +94,7 @@ const LOADED_BY: Record<string, string> = {
   '/etc/nftables.conf': 'nftables.service',
 }
 
-type Written = Pick<Subject, 'path' | 'services'> & { how?: Subject['how'] }
+type Written = Pick<InspectedFile, 'path' | 'services'> & { how?: InspectedFile['how'] }
 
 const isOverride = ({ path, how }: Written): boolean =>
   (how === 'added' || how === 'deleted') && /\.override\.ya?ml$/.test(path)
@@ -107,8 +111,8 @@ const isManagerOf = (path: string, one: ServiceState, all: readonly ServiceState
   !one.roots.some((root) => root.path === path) &&
   all.some(({ roots }) => roots.some((root) => root.isOfCompose && root.path === path))
 
-export const listStarts = (at: InGuest, subjects: readonly Written[]): Start[] => {
-  const starts = new Map<string, Start>()
+export const listStarts = (at: InGuest, subjects: readonly Written[]): ServiceStart[] => {
+  const starts = new Map<string, ServiceStart>()
   const surveyed = at.site.changes.surveyOf(machineKey(at.guest.ref))?.services ?? []
   // The units that work with a drop-in for all of them keep running.
   for (const { path, services } of subjects.filter(

@@ -23,7 +23,7 @@ import { KEEP_PERMISSIONS, SET_PERMISSIONS } from './permission-scripts.ts'
 type Entry = { path: string; from: FileVersion; to: FileVersion }
 
 /** `since`: when the change began (ms). */
-export type Part = { entries: Entry[]; since: number }
+export type PermissionsPart = { entries: Entry[]; since: number }
 
 /** A `chown -R` reaches the top of its folder last. */
 const MAY_TAKE_MS = minutes(10)
@@ -35,7 +35,7 @@ const describe = ({ uid, gid, mode }: FileVersion): string => `owner ${uid}:${gi
 const toWords = ({ uid, gid, mode }: FileVersion): string => `${uid}|${gid}|${mode}`
 const pathOf = ({ path }: { path: string }): string => path
 
-const plan: TrialKind<Part>['plan'] = async (request) => {
+const plan: TrialKind<PermissionsPart>['plan'] = async (request) => {
   const subjects = listSubjects(request).filter(({ isOfContent }) => !isOfContent)
   if (subjects.length === 0) return undefined
   const output = await inspectFiles(request, subjects.map(pathOf), 'brief')
@@ -72,7 +72,7 @@ const plan: TrialKind<Part>['plan'] = async (request) => {
 }
 
 /** Throws if the permissions have changed again since their revert. */
-export const requireAsSet = async (at: InGuest, { entries }: Part): Promise<void> => {
+export const requireAsSet = async (at: InGuest, { entries }: PermissionsPart): Promise<void> => {
   const output = await inspectFiles(at, entries.map(pathOf), 'brief')
   for (const { path, to } of entries) {
     const { version } = findPresent(at, output, path)
@@ -84,7 +84,7 @@ export const requireAsSet = async (at: InGuest, { entries }: Part): Promise<void
   }
 }
 
-export const permissionsKind: TrialKind<Part> = {
+export const permissionsKind: TrialKind<PermissionsPart> = {
   plan,
   async keep(run, { entries, since }) {
     const { site, guest, folder } = run

@@ -5,7 +5,7 @@ import { guestScript } from '../../../cluster/machine.ts'
 import { SWITCH_SUPERVISED } from '../home-assistant/scripts.ts'
 import { runScript } from '../run.ts'
 import { toWord } from '../services.ts'
-import type { FileWrite, ReadBack, TrialRun } from '../types.ts'
+import type { FileWrite, TrialReadBack, TrialRun } from '../types.ts'
 import { FILE_FUNCTIONS, PUT } from './scripts.ts'
 
 /** An application may sort and indent its file anew, or hash a password, so only the changed lines are compared. */
@@ -89,7 +89,7 @@ echo end`,
 export const readBack = async (
   run: TrialRun,
   writes: readonly FileWrite[],
-  { isUndone, restarted }: ReadBack,
+  { isUndone, restarted }: TrialReadBack,
 ): Promise<string[]> => {
   const paths = writes.map(({ path }) => path)
   const versions = isUndone ? ['files', 'new'] : ['new', 'files']

@@ -15,9 +15,9 @@ import { refuse, runScript } from '../run.ts'
 import {
   CHANGE,
   KEEP,
-  type Place,
   type PlannedPart,
   type TrialKind,
+  type TrialPlace,
   type TrialRequest,
   type TrialRun,
 } from '../types.ts'
@@ -39,7 +39,7 @@ type FormerVersion = {
 const OWN_BACKUP = 'backup of the add-on'
 const HAS_ORDERED = 'has ordered the former version'
 
-const readBackups = async (place: Place, slug: string): Promise<AddOnBackup[]> => {
+const readBackups = async (place: TrialPlace, slug: string): Promise<AddOnBackup[]> => {
   const backups = parseBackups(await runScript(place, READ_BACKUPS, [slug]), slug)
   if (!backups) throw refuse('supervisor', SILENT)
   return backups

@@ -9,13 +9,13 @@ import {
   WORK_WORDS,
 } from '../../../cluster/inside/home-assistant.ts'
 import { parseSupervisor } from '../../../cluster/inside/supervisor-look.ts'
-import type { Owner, Supervisor } from '../../../cluster/inside/types.ts'
+import type { ServiceOwner, Supervisor } from '../../../cluster/inside/types.ts'
 import { machineKey } from '../../../cluster/machine.ts'
 import { follow, newRunName } from '../../steps/detached.ts'
 import { requireApproval } from '../../steps/guard.ts'
 import { once } from '../../steps/step.ts'
 import { refuse, runScript } from '../run.ts'
-import type { Place, TrialRun } from '../types.ts'
+import type { TrialPlace, TrialRun } from '../types.ts'
 import {
   CHECK_CONFIGURATION,
   KEPT_ON_DATA_DISK,
@@ -32,17 +32,17 @@ export const SILENT =
   'The Supervisor of Home Assistant does not answer, and Jarvis does not bypass it.'
 
 /** The survey also knows this right after a boot, when there is no look. */
-export const isHomeAssistantOs = ({ site, guest }: Place): boolean =>
+export const isHomeAssistantOs = ({ site, guest }: TrialPlace): boolean =>
   site.insideOf(machineKey(guest.ref))?.supervisor !== undefined ||
   (site.changes.surveyOf(machineKey(guest.ref))?.services ?? []).some((one) => one.supervised)
 
-export const isSupervised = (place: Place, container: string): boolean =>
+export const isSupervised = (place: TrialPlace, container: string): boolean =>
   isCoreOrAddOn(container) && isHomeAssistantOs(place)
 
-export const locateKept = (place: Place): string =>
+export const locateKept = (place: TrialPlace): string =>
   isHomeAssistantOs(place) ? KEPT_ON_DATA_DISK : KEPT_IN
 
-export const readSupervisor = async (place: Place): Promise<Supervisor> =>
+export const readSupervisor = async (place: TrialPlace): Promise<Supervisor> =>
   parseSupervisor(await runScript(place, READ_SUPERVISOR, []))
 
 export const whyNotNow = (supervisor: Supervisor, container: string): string | undefined => {
@@ -53,7 +53,7 @@ export const whyNotNow = (supervisor: Supervisor, container: string): string | u
 
 /** Throws `conflict` if the Supervisor stays busy or silent. */
 export const awaitTurn = async (
-  place: Place,
+  place: TrialPlace,
   container: string,
   { signal, report }: { signal: AbortSignal; report?(text: string): void },
 ): Promise<Supervisor> => {
@@ -108,8 +108,8 @@ export const order = async (
 export const startSupervised = async (
   run: TrialRun,
   verb: 'start' | 'restart',
-  services: readonly Owner[],
-): Promise<Owner[]> => {
+  services: readonly ServiceOwner[],
+): Promise<ServiceOwner[]> => {
   const own = services.filter(({ name }) => isSupervised(run, name))
   for (const { name } of own)
     await order(run, name, (supervisor) => {

@@ -2,13 +2,13 @@
 import { findArea } from '../../../cluster/changes/node-files.ts'
 import { isSecretOfProxmox } from '../../../cluster/inside/node-secrets.ts'
 import { refuse } from '../run.ts'
-import type { Place } from '../types.ts'
+import type { TrialPlace } from '../types.ts'
 
 /** Of these, Jarvis writes only the files that have an area, which corosync.conf and those of HA lack. */
 const DELICATE =
   /^\/etc\/(?:pve|corosync|ceph|network|iptables)(?:\/|$)|^\/etc\/(?:nftables|hosts\.(?:allow|deny))/
 
-export const requireWritable = ({ guest }: Place, path: string): void => {
+export const requireWritable = ({ guest }: TrialPlace, path: string): void => {
   if (guest.ref.kind !== 'node') return
   if (isSecretOfProxmox(path) || (DELICATE.test(path) && !findArea(path)))
     throw refuse(
@@ -21,7 +21,7 @@ const OF_THE_CLUSTER = /^(?:corosync|libknet|pve-cluster$|pve-ha-manager$)/
 
 /** The installation of these packages restarts the services that carry the cluster. */
 export const requireReplaceable = (
-  { guest }: Place,
+  { guest }: TrialPlace,
   packages: readonly { name: string }[],
 ): void => {
   const found = packages.find(({ name }) => OF_THE_CLUSTER.test(name))

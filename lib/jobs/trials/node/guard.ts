@@ -8,7 +8,7 @@ import { refuse, runScript } from '../run.ts'
 import type { PlannedPart, TrialKind, TrialRequest } from '../types.ts'
 import { ARM_GUARD, CONFIRM_GUARD, INSPECT_GUARD, RUN_GUARD } from './guard-scripts.ts'
 
-type Part = { area: Area; paths: string[] }
+type AreaPaths = { area: Area; paths: string[] }
 
 const GOES_BACK_S = 180
 /** The judge must leave time for the reload before it, and for the confirmation after it. */
@@ -40,7 +40,7 @@ const listGuestChecks = ({ site, guest }: TrialRequest, area: Area): string[] =>
 export const planGuard = async (
   request: TrialRequest,
   paths: string[],
-): Promise<PlannedPart<Part> | undefined> => {
+): Promise<PlannedPart<AreaPaths> | undefined> => {
   const { site, guest } = request
   const area = paths.map(findArea).find((one) => one && LOADS[one])
   if (!area) return undefined
@@ -77,7 +77,7 @@ export const planGuard = async (
   }
 }
 
-export const guardKind: TrialKind<Part> = {
+export const guardKind: TrialKind<AreaPaths> = {
   async change(run, { area, paths }) {
     await runScript(run, ARM_GUARD, [run.folder, area, `${GOES_BACK_S}`, ...paths])
   },

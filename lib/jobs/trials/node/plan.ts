@@ -1,7 +1,7 @@
 /** Adds to a trial what the node's own files need, and refuses what could break the node. */
 import { findArea } from '../../../cluster/changes/node-files.ts'
 import { refuse } from '../run.ts'
-import type { FileWrite, Planned, TrialRequest } from '../types.ts'
+import type { FileWrite, PlannedTrialPart, TrialRequest } from '../types.ts'
 import { planGuard } from './guard.ts'
 import { planReload } from './reload.ts'
 
@@ -10,8 +10,8 @@ const ESSENTIAL =
 
 export const planNodeParts = async (
   request: TrialRequest,
-  parts: readonly Planned[],
-): Promise<Planned[]> => {
+  parts: readonly PlannedTrialPart[],
+): Promise<PlannedTrialPart[]> => {
   const { ref, label } = request.guest
   if (ref.kind !== 'node') return []
   const writes = parts.flatMap(({ kind, part }) =>

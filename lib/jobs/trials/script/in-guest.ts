@@ -5,11 +5,11 @@ import { guestScript } from '../../../cluster/machine.ts'
 import { detachedScript, FOLDER, follow } from '../../steps/detached.ts'
 import { KEPT_ON_DATA_DISK, RUNS_ON_DATA_DISK } from '../home-assistant/scripts.ts'
 import { PRELUDE, runScript, throwIfRefused } from '../run.ts'
-import type { Place, TrialRun } from '../types.ts'
+import type { TrialPlace, TrialRun } from '../types.ts'
 import { COMPARE_FILES, LIST_FILES } from './file-scripts.ts'
 import { KEEP_FOLDERS, MEASURE, PUT_BACK, SUM_COPIES } from './folder-scripts.ts'
 import { END_PROCESSES, RUN_SCRIPT } from './process-scripts.ts'
-import type { Comparison, Files } from './types.ts'
+import type { FileComparison, Files } from './types.ts'
 
 /** Takes the folder of the job and the paths, and prints each path without its links. */
 const INSPECT = guestScript(
@@ -112,17 +112,23 @@ export const listAfter = (word: string, output: string): string[] =>
     .filter((line) => line.startsWith(`${word} `))
     .map((line) => line.slice(word.length + 1))
 
-export const resolvePaths = async (at: Place, folder: string, paths: string[]): Promise<string[]> =>
-  listAfter('path', await runScript(at, INSPECT, [folder, ...paths]))
+export const resolvePaths = async (
+  at: TrialPlace,
+  folder: string,
+  paths: string[],
+): Promise<string[]> => listAfter('path', await runScript(at, INSPECT, [folder, ...paths]))
 
 export const deliverScript = (run: TrialRun, script: string): Promise<string> =>
   runScript(run, DELIVER, [run.folder], `${Buffer.from(script).toString('base64')}\n`)
 
 /** STOP has aborted the signal of the step, so this takes none. */
-export const endScript = ({ site, guest }: Place, name: string, folder: string): Promise<string> =>
-  runScript({ site, guest }, END, [name, folder])
+export const endScript = (
+  { site, guest }: TrialPlace,
+  name: string,
+  folder: string,
+): Promise<string> => runScript({ site, guest }, END, [name, folder])
 
-export const requireCopies = (at: Place, folder: string, sum: string): Promise<string> =>
+export const requireCopies = (at: TrialPlace, folder: string, sum: string): Promise<string> =>
   runScript(at, FIND_COPIES, [folder, sum])
 
 /** `list` and `copies` are sums, with which Jarvis sees whether the script has touched them. */
@@ -131,10 +137,10 @@ export type KeptFiles = { list: string; copies: string; writers: string[]; isPar
 const COMPARES_MS = 240_000
 
 export const compareFiles = async (
-  { site, guest }: Place,
+  { site, guest }: TrialPlace,
   folder: string,
   { list, copies, isPartial }: KeptFiles,
-): Promise<Comparison> => {
+): Promise<FileComparison> => {
   const at = { site, guest, timeoutMs: COMPARES_MS }
   const output = await runScript(at, COMPARE, [folder, list, copies])
   const listFiles = (what: string): Files[] =>
@@ -150,7 +156,7 @@ export const compareFiles = async (
       'failed',
       `The comparison of the files in ${guest.label} did not reach its end.`,
     )
-  const listLost = (how: string, isKept: boolean): Comparison['lost'] =>
+  const listLost = (how: string, isKept: boolean): FileComparison['lost'] =>
     listAfter(`lost ${how}`, output).map((path) => ({ path: harmless(path), isKept }))
   return {
     changed: listFiles('changed'),

@@ -19,7 +19,7 @@ import {
   type EndedRun,
   KEEP,
   RETURN,
-  type Start,
+  type ServiceStart,
   type TrialKind,
   type TrialRun,
 } from '../types.ts'
@@ -34,8 +34,8 @@ import {
 } from './in-guest.ts'
 import { planScript, USUAL_MINUTES } from './plan.ts'
 import { MOST_OUTPUT_BYTES, TIMED_OUT } from './process-scripts.ts'
-import { type Ran, recallComparison, record } from './record.ts'
-import type { Comparison, ScriptPart, Secured } from './types.ts'
+import { recallComparison, record, type ScriptRecord } from './record.ts'
+import type { FileComparison, ScriptPart, Secured } from './types.ts'
 import { describeLoss, summariseFiles } from './words.ts'
 
 /** The guest ends a script at its limit. Jarvis does so this much later, because a script can stop that watch. */
@@ -87,7 +87,7 @@ const maskLines = ({ site, guest }: TrialRun, encoded = ''): string[] => {
   return masked.trim() ? masked.trimEnd().split('\n') : []
 }
 
-const runToItsEnd = async (run: TrialRun, part: ScriptPart): Promise<Ran> => {
+const runToItsEnd = async (run: TrialRun, part: ScriptPart): Promise<ScriptRecord> => {
   const { site, step } = run
   const limitMs = minutes(part.minutes ?? USUAL_MINUTES)
   const late = new AbortController()
@@ -113,10 +113,10 @@ const awaitGuest = async (run: TrialRun): Promise<void> => {
   await startGuest(site, step, ref)
 }
 
-const compare = (run: TrialRun): Promise<Comparison> =>
+const compare = (run: TrialRun): Promise<FileComparison> =>
   record.once(run.step, 'comparison', () => compareFiles(run, run.folder, recallKept(run).files))
 
-const findHarm = (comparison: Comparison, { mayLoseData }: ScriptPart): string | undefined =>
+const findHarm = (comparison: FileComparison, { mayLoseData }: ScriptPart): string | undefined =>
   mayLoseData ? undefined : describeLoss(comparison)
 
 const change = async (run: TrialRun, part: ScriptPart): Promise<void> => {
@@ -186,7 +186,7 @@ const startAgain = async (run: TrialRun, { services, paths }: ScriptPart): Promi
   const isPutBack = (file: string): boolean => paths.some((path) => isBelow(file, path))
   const starts = services
     .filter(({ name }) => listComposeFiles(run, name).some(isPutBack))
-    .map((one): Start => ({ ...one, how: 'compose' }))
+    .map((one): ServiceStart => ({ ...one, how: 'compose' }))
   await startServices(run, starts.toReversed())
 }
 

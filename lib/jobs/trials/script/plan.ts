@@ -3,7 +3,7 @@
 import { count, someOf } from '../../../base/format.ts'
 import { harmless, isBelow, isPlainPath } from '../../../base/sanitize.ts'
 import { findByService } from '../../../cluster/applications/find.ts'
-import type { Owner } from '../../../cluster/inside/types.ts'
+import type { ServiceOwner } from '../../../cluster/inside/types.ts'
 import { machineKey } from '../../../cluster/machine.ts'
 import { hasFailedIn, runsIn } from '../../judge/cure.ts'
 import { readSettings } from '../../steps/settings.ts'
@@ -71,7 +71,7 @@ const planPaths = async (request: TrialRequest, wanted: string[]): Promise<strin
   return all.filter((path) => !all.some((other) => other !== path && isBelow(path, other)))
 }
 
-const listServices = ({ site, guest, service }: TrialRequest): Owner[] => {
+const listServices = ({ site, guest, service }: TrialRequest): ServiceOwner[] => {
   if (!service) return []
   const key = machineKey(guest.ref)
   const inside = site.insideOf(key)

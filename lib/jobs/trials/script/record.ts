@@ -6,12 +6,12 @@ import { machineKey } from '../../../cluster/machine.ts'
 import type { Jobs } from '../../jobs.ts'
 import { defineRecord } from '../../steps/record.ts'
 import type { Step } from '../../steps/types.ts'
-import { CHANGE, CHECK, KEEP, type Place, type TrialInput } from '../types.ts'
+import { CHANGE, CHECK, KEEP, type TrialInput, type TrialPlace } from '../types.ts'
 import type { KeptFiles } from './in-guest.ts'
-import type { Comparison, ScriptPart, Secured } from './types.ts'
+import type { FileComparison, ScriptPart, Secured } from './types.ts'
 
 /** `code` is undefined if the script has not ended by itself. The lines are masked, and only for admins. */
-export type Ran = { code: number | undefined; lines: string[]; isScript: true }
+export type ScriptRecord = { code: number | undefined; lines: string[]; isScript: true }
 
 export const record = defineRecord<{
   'name of the run': string
@@ -20,8 +20,8 @@ export const record = defineRecord<{
   'has begun': boolean
   'is moving': boolean
   'is whole': boolean
-  ran: Ran
-  comparison: Comparison
+  ran: ScriptRecord
+  comparison: FileComparison
 }>()
 
 type Saved = Pick<Step, 'savedBy'>
@@ -33,7 +33,7 @@ export const toSaved = (jobs: Pick<Jobs, 'saved'>, job: number): Saved => ({
 export const recallSecured = (jobs: Pick<Jobs, 'saved'>, job: number): Secured | undefined =>
   record.of(toSaved(jobs, job), KEEP)['kept guest']
 
-export const recallComparison = (saved: Saved): Comparison | undefined =>
+export const recallComparison = (saved: Saved): FileComparison | undefined =>
   record.of(saved, CHECK).comparison ?? record.of(saved, CHANGE).comparison
 
 export const findScript = (job: Pick<Job, 'kind' | 'input'> | undefined): ScriptPart | undefined =>
@@ -44,7 +44,10 @@ export const findScript = (job: Pick<Job, 'kind' | 'input'> | undefined): Script
 export type ScriptJob = { job: Job; part: ScriptPart }
 
 /** Lists the last ones of a guest, the newest first. */
-export const listScriptJobs = (jobs: Pick<Jobs, 'list'>, { site, guest }: Place): ScriptJob[] =>
+export const listScriptJobs = (
+  jobs: Pick<Jobs, 'list'>,
+  { site, guest }: TrialPlace,
+): ScriptJob[] =>
   selectScriptJobs(
     jobs.list({ kind: 'change-revert', target: keyIn(site.id, machineKey(guest.ref)) }),
   )
@@ -56,8 +59,8 @@ export const selectScriptJobs = (jobs: readonly Job[]): ScriptJob[] =>
   })
 
 export type ScriptReport = ScriptJob & {
-  ran?: Ran | undefined
-  comparison?: Comparison | undefined
+  ran?: ScriptRecord | undefined
+  comparison?: FileComparison | undefined
 }
 
 export const readReport = (jobs: Pick<Jobs, 'saved'>, one: ScriptJob): ScriptReport => {

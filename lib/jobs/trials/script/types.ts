@@ -1,10 +1,10 @@
 /** A script that an admin has approved, or that a model runs within the bounds of its mandate. */
-import type { Owner } from '../../../cluster/inside/types.ts'
+import type { ServiceOwner } from '../../../cluster/inside/types.ts'
 import type { WayBack } from '../../steps/way-back.ts'
 import type { WayOfReturn } from '../types.ts'
 
 /** The arguments of `guest_script` that do not name its guest. */
-export type Script = {
+export type TrialScript = {
   purpose: string
   script: string
   keep?: string[] | undefined
@@ -15,13 +15,13 @@ export type Script = {
 }
 
 /** `mandate` is the job of the model that runs it. */
-export type RequestedScript = Script & { mandate?: number | undefined }
+export type RequestedScript = TrialScript & { mandate?: number | undefined }
 
 export type ScriptPart = RequestedScript & {
   /** These are the paths of `keep` without their links. */
   paths: string[]
   /** The services of its application that run or have failed. */
-  services: Owner[]
+  services: ServiceOwner[]
   way: WayOfReturn
   /** The scripts of one mandate share the snapshot or backup of the first. */
   sharedWay?: Secured | undefined
@@ -34,7 +34,7 @@ export type Secured = { name: string; way: WayBack }
 export type Files = { path: string; count: number; bytes: number }
 
 /** What has happened to the files of the guest since the script began. Each list has its largest entries. */
-export type Comparison = {
+export type FileComparison = {
   changed: Files[]
   deleted: Files[]
   shrunk: Files[]

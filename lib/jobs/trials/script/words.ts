@@ -1,10 +1,10 @@
 /** Says what has happened to the files of a guest during a script. Pure. */
 import { bytes, count, list, someOf } from '../../../base/format.ts'
 import { isBelow } from '../../../base/sanitize.ts'
-import type { Comparison, Files } from './types.ts'
+import type { FileComparison, Files } from './types.ts'
 
 /** Returns a clause. */
-export const describeLoss = ({ lost, isTampered }: Comparison): string | undefined => {
+export const describeLoss = ({ lost, isTampered }: FileComparison): string | undefined => {
   const paths = [...new Set(lost.map(({ path }) => path))]
   const tops = paths.filter(
     (path) => !paths.some((other) => other !== path && isBelow(path, other)),
@@ -14,7 +14,9 @@ export const describeLoss = ({ lost, isTampered }: Comparison): string | undefin
   return isTampered ? 'the files that Jarvis had kept were deleted or changed' : undefined
 }
 
-export const summariseFiles = ({ totals: { changed, deleted, shrunk } }: Comparison): string => {
+export const summariseFiles = ({
+  totals: { changed, deleted, shrunk },
+}: FileComparison): string => {
   const parts: string[] = []
   if (changed > 0) parts.push(`${count(changed, 'file was', 'files were')} written`)
   if (deleted > 0) parts.push(`${count(deleted, 'file was', 'files were')} deleted or moved`)
@@ -26,7 +28,7 @@ const nameFiles = ({ path, count: files }: Files): string =>
   files === 1 ? path : `${count(files, 'file')} in ${path}`
 
 /** The lists include what the services of the guest have written themselves. */
-export const listFileChanges = (comparison: Comparison): string[] => [
+export const listFileChanges = (comparison: FileComparison): string[] => [
   ...comparison.deleted.map((one) => `Deleted or moved: ${nameFiles(one)} (${bytes(one.bytes)})`),
   ...comparison.shrunk.map((one) => `Shrunk by ${bytes(one.bytes)}: ${nameFiles(one)}`),
   ...comparison.changed.map((one) => `Written: ${nameFiles(one)}`),

@@ -3,11 +3,11 @@ import type { AppError } from '../../../base/errors.ts'
 import { capitalised } from '../../../base/format.ts'
 import {
   adviseRestore,
+  type DataRollback,
   describeDoubt,
   describeLoss,
   type FoundData,
   findEmptyStart,
-  type GoingBack,
   inspectData,
 } from '../../../cluster/changes/data/inspect.ts'
 import type { Loss } from '../../../cluster/changes/data/types.ts'
@@ -29,7 +29,7 @@ export const refuseLoss = (loss: Loss): AppError => {
 /** It belongs to the step that keeps, and notes the data for `judgeData`. */
 export const requireUsableData = async (
   { site, guest, step }: TrialRun,
-  going: GoingBack,
+  going: DataRollback,
 ): Promise<void> => {
   await record.once(step, 'found data', async () => {
     const { loss, doubtful, found } = await inspectData(site, guest.ref, going, { readsAll: true })

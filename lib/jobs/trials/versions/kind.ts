@@ -2,10 +2,10 @@
 
 import { AppError, toAppError } from '../../../base/errors.ts'
 import { someOf } from '../../../base/format.ts'
-import { follow, newRunName, type Run, UNCHANGED } from '../../steps/detached.ts'
+import { type DetachedRun, follow, newRunName, UNCHANGED } from '../../steps/detached.ts'
 import { defineRecord } from '../../steps/record.ts'
 import { deleteSnapshots, nameOfWay, snapshotOf, type WayBack } from '../../steps/way-back.ts'
-import type { InGuest } from '../../updates/looks.ts'
+import type { GuestInSite } from '../../updates/looks.ts'
 import { RUN as APT } from '../../updates/scripts.ts'
 import { RETURN_IMAGES } from '../../versions/image/return-script.ts'
 import { addHolds, dropHolds } from '../../versions/packages/holds.ts'
@@ -31,7 +31,10 @@ const record = defineRecord<{
 }>()
 
 const isOnNode = ({ guest }: TrialRun): boolean => guest.ref.kind === 'node'
-const locate = (run: TrialRun): InGuest => ({ site: run.site.id, vmid: requireGuest(run).ref.vmid })
+const locate = (run: TrialRun): GuestInSite => ({
+  site: run.site.id,
+  vmid: requireGuest(run).ref.vmid,
+})
 const recallKept = ({ step, earlier = step }: TrialRun): Kept =>
   record.of(earlier, KEEP)['kept guest']!
 
@@ -68,7 +71,7 @@ const toProgramRun = (
   run: TrialRun,
   program: FormerProgram,
   verb: 'back' | 'undo' | 'undo_later',
-): Run => {
+): DetachedRun => {
   const kept = program.backup ? locateFetched(run) : locateVersion(program.id)
   return {
     script: PROGRAM,
@@ -81,7 +84,7 @@ const change = async (run: TrialRun, part: Versions): Promise<void> => {
   const { apt, program, compose, held, room } = part
   const { services, site, step, guest } = run
   const { name, way } = recallKept(run)
-  const runs: Run[] = []
+  const runs: DetachedRun[] = []
   if (apt) runs.push({ script: APT, name: `${name}-apt`, args: toAptArguments(apt) })
   if (program) runs.push(toProgramRun(run, program, 'back'))
   if (compose) runs.push({ script: RETURN_IMAGES, name: `${name}-compose`, args: compose })
@@ -102,7 +105,10 @@ const change = async (run: TrialRun, part: Versions): Promise<void> => {
 }
 
 /** A name runs only once, and the owner may press Undo again after a refusal. */
-const installNewer = async ({ site, step, guest, earlier }: TrialRun, run: Run): Promise<void> => {
+const installNewer = async (
+  { site, step, guest, earlier }: TrialRun,
+  run: DetachedRun,
+): Promise<void> => {
   const name = earlier ? `${run.name}-${step.job}` : run.name
   const { code, cause } = await follow(site, step, guest.ref, { ...run, name })
   if (guest.ref.vmid) site.forgetUpdates(guest.ref.vmid)

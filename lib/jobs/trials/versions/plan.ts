@@ -3,8 +3,8 @@
 import { count, someOf } from '../../../base/format.ts'
 import { harmless } from '../../../base/sanitize.ts'
 import {
+  type DataRollback,
   describeUnrecorded,
-  type GoingBack,
   inspectData,
 } from '../../../cluster/changes/data/inspect.ts'
 import { machineKey, runOn } from '../../../cluster/machine.ts'
@@ -19,7 +19,7 @@ import {
 } from '../../versions/packages/packages.ts'
 import { isSupervised } from '../home-assistant/supervisor.ts'
 import { requireReplaceable } from '../node/access.ts'
-import type { Place, PlannedPart, Start, TrialRequest, WayOfReturn } from '../types.ts'
+import type { PlannedPart, ServiceStart, TrialPlace, TrialRequest, WayOfReturn } from '../types.ts'
 import { refuseLoss } from './data.ts'
 import { describeProgram, type FormerProgram, planProgram } from './program.ts'
 
@@ -35,7 +35,7 @@ export type Versions = Omit<WayOfReturn, 'losses'> & {
 }
 
 export const askIn =
-  ({ site, guest }: Place): Ask =>
+  ({ site, guest }: TrialPlace): Ask =>
   async (script, args) =>
     (await runOn(site.ssh, guest.ref, { script, args })).stdout
 
@@ -72,7 +72,7 @@ const planImages = async ({
 const listUnits = (
   { site, guest, service }: TrialRequest,
   packages: readonly Package[],
-): Start[] => {
+): ServiceStart[] => {
   const all = site.changes.surveyOf(machineKey(guest.ref))?.services ?? []
   const isChanged = (name: string): boolean => packages.some((one) => one.to && one.name === name)
   const own = all.filter((one) => one.packages.some(isChanged))
@@ -107,9 +107,9 @@ const listWarnings = (apt?: FormerPackages, images?: FormerImages): string[] => 
 /** Parked data and the files that are reverted come back in the same job. */
 const describeGoingBack = (
   { changes, service }: TrialRequest,
-  starts: readonly Start[],
+  starts: readonly ServiceStart[],
   program: FormerProgram | undefined,
-): GoingBack => {
+): DataRollback => {
   const first = changes.find(({ kind }) => kind !== 'files')!
   const files = changes.flatMap((one) => (one.kind === 'files' ? one.items : []))
   return {
@@ -145,8 +145,8 @@ export const planVersions = async (
   const held = [...(apt?.held ?? []), ...(images?.held ?? []), ...(program?.held ?? [])]
   const starts = [
     ...listUnits(request, packages),
-    ...(program?.units ?? []).map((name): Start => ({ kind: 'unit', name, how: 'restart' })),
-    ...containers.map((name): Start => ({ kind: 'container', name, how: 'none' })),
+    ...(program?.units ?? []).map((name): ServiceStart => ({ kind: 'unit', name, how: 'restart' })),
+    ...containers.map((name): ServiceStart => ({ kind: 'container', name, how: 'none' })),
   ]
   const going = describeGoingBack(request, starts, program)
   const { loss, unrecorded } = await inspectData(request.site, request.guest.ref, going)

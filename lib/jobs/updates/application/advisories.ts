@@ -1,7 +1,7 @@
 /** The breaking changes that the community scripts announce for an application. Pure. */
 import { tryParseJson } from '../../../base/input/json.ts'
 import { harmless } from '../../../base/sanitize.ts'
-import { filled, present, type Row, row, text } from '../../../cluster/proxmox/decode.ts'
+import { filled, type ProxmoxRow, present, row, text } from '../../../cluster/proxmox/decode.ts'
 import { linesAfter } from '../images/projects.ts'
 
 export type Advisory = {
@@ -20,7 +20,7 @@ export type Advisories = { advisories: Advisory[]; hasAllAdvisories: boolean }
 const MOST_ADVISORIES = 10
 
 /** The fields are those that `check_breaking_change_guard` reads (ui/menu.func of community-scripts/core). */
-const parseAdvisory = (entry: Row, version: string | undefined): Advisory => {
+const parseAdvisory = (entry: ProxmoxRow, version: string | undefined): Advisory => {
   const summary = filled(entry.summary) ?? filled(entry.pr_title) ?? 'It has no description'
   const steps = Array.isArray(entry.pre_update_steps)
     ? present(entry.pre_update_steps.map(filled))

@@ -14,7 +14,7 @@ import { describeStrange, findWrongSystem } from './obstacles.ts'
 import { ADVISORIES, NO_UPDATER, UPDATER, VERSIONS } from './scripts.ts'
 import { parseUpdater, type Updater, versionIn } from './updater.ts'
 
-export type Application = Updater & {
+export type UpdatableApplication = Updater & {
   url: string
   version?: string | undefined
   latest?: string | undefined
@@ -29,7 +29,7 @@ export type Application = Updater & {
 
 /** `waiting` has the application if both versions are known and differ, and its updater can run. */
 export type ApplicationLook = {
-  application?: Application | undefined
+  application?: UpdatableApplication | undefined
   waiting: Package[]
   /** Of the guest, such as `debian 12`. */
   system?: string | undefined
@@ -57,13 +57,13 @@ export const readVersions = async (
   return { version, latest, candidate, error, hasFailed, stderr }
 }
 
-export const asPackage = ({ name, version, latest }: Application): Package => ({
+export const asPackage = ({ name, version, latest }: UpdatableApplication): Package => ({
   name,
   from: version,
   to: latest,
 })
 
-export const lookOf = (application: Application, system?: string): ApplicationLook => {
+export const lookOf = (application: UpdatableApplication, system?: string): ApplicationLook => {
   const { version, latest, obstacle } = application
   const isWaiting = version && latest && version !== latest && !obstacle
   return { application, waiting: isWaiting ? [asPackage(application)] : [], system }
@@ -73,7 +73,7 @@ export const lookOf = (application: Application, system?: string): ApplicationLo
 export const readApplication = async (
   site: JobSite,
   ref: GuestRef,
-  last: Application | undefined,
+  last: UpdatableApplication | undefined,
   freshMs: number | undefined,
   earlierAdvisories: readonly Advisory[] = [],
 ): Promise<ApplicationLook> => {
@@ -100,7 +100,7 @@ export const readApplication = async (
   const known =
     !script && last?.url === url ? last : parseUpdater(url, script, system?.startsWith('alpine'))
   const obstacle = known.refusal ?? findWrongSystem(known.system, { system, accepted })
-  const application: Application = { ...known, url, helper, obstacle }
+  const application: UpdatableApplication = { ...known, url, helper, obstacle }
   const releases = script ? releasesOf(application) : ''
   const read = await readVersions(site, ref, application.key, { releases })
   application.version = read.version

@@ -1,6 +1,6 @@
 /** The steps of an update that runs the updater of an application. */
 import { AppError } from '../../../base/errors.ts'
-import { type Failure, installOnce } from '../../steps/detached.ts'
+import { type DetachedFailure, installOnce } from '../../steps/detached.ts'
 import { defineRecord } from '../../steps/record.ts'
 import type { JobSite, Step } from '../../steps/types.ts'
 import type { GuestUpdate } from '../guest-notes.ts'
@@ -8,10 +8,16 @@ import { keepWaiting, type LookStore } from '../looks.ts'
 import type { Package } from '../packages.ts'
 import type { UpdateResult } from '../results.ts'
 import { describeAdvisory } from './advisories.ts'
-import { type Application, asPackage, lookOf, readApplication, readVersions } from './look.ts'
+import {
+  asPackage,
+  lookOf,
+  readApplication,
+  readVersions,
+  type UpdatableApplication,
+} from './look.ts'
 import { RUN } from './scripts.ts'
 
-const record = defineRecord<{ packages: Package[]; application: Application }>()
+const record = defineRecord<{ packages: Package[]; application: UpdatableApplication }>()
 
 /** In place of a download. An updater takes no version, so it must still have the approved one to install. */
 export const confirmApplication = async (
@@ -45,7 +51,7 @@ export const runUpdater = (
   step: Step,
   { ref, run, updater = '' }: GuestUpdate,
   prove: () => Promise<void>,
-): Promise<Failure | undefined> =>
+): Promise<DetachedFailure | undefined> =>
   installOnce(site, step, ref, { script: RUN, name: run, args: [updater] }, prove)
 
 export type Judged = Pick<UpdateResult, 'outcome' | 'text'>

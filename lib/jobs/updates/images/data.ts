@@ -2,7 +2,7 @@
 import { posix } from 'node:path'
 import { harmless, nameOf } from '../../../base/sanitize.ts'
 import type { GuestRef } from '../../../cluster/proxmox/guests.ts'
-import type { ImageLook, Inventory, Mount, ProjectData } from './types.ts'
+import type { DockerInventory, ImageLook, Mount, ProjectData } from './types.ts'
 
 const isWithin = (path: string, folder: string): boolean =>
   folder === '/' || `${path}/`.startsWith(`${folder}/`)
@@ -20,7 +20,7 @@ export const mountOf = (guest: readonly Mount[], path: string, point: string): M
 }
 
 /** Of several mounts of a device, the outermost is the guest's own, and the others are Docker's. */
-export const dataOf = ({ containers, mounts }: Inventory): ProjectData[] => {
+export const dataOf = ({ containers, mounts }: DockerInventory): ProjectData[] => {
   const outermost = mounts.toSorted((a, b) => a.root.length - b.root.length)
   const found = new Map<string, ProjectData>()
   for (const { project, mounts: own } of containers.filter((one) => one.project))

@@ -4,12 +4,13 @@ import { AppError } from '../../../base/errors.ts'
 import { nameOf } from '../../../base/sanitize.ts'
 import { runOn } from '../../../cluster/machine.ts'
 import type { GuestRef } from '../../../cluster/proxmox/guests.ts'
-import { type Failure, follow, installOnce, newRunName } from '../../steps/detached.ts'
+import { type DetachedFailure, follow, installOnce, newRunName } from '../../steps/detached.ts'
 import { defineRecord } from '../../steps/record.ts'
 import type { JobSite, Step } from '../../steps/types.ts'
 import type { Package } from '../packages.ts'
 import {
   askRegistries,
+  type DockerGuest,
   list,
   listAsFiled,
   listPatiently,
@@ -17,26 +18,25 @@ import {
   SIDE_EFFECTS,
   select,
   servicesIn,
-  type Target,
 } from './look.ts'
-import { type Expected, whyNotAsBefore } from './proof.ts'
+import { type ExpectedContainer, whyNotAsBefore } from './proof.ts'
 import { containersOf } from './reach.ts'
 import { isDigest, isImageName, isSameTag, partsOf, refusalOf } from './registry.ts'
 import { findLeftBehind } from './retag.ts'
 import { REMOVE, RUN } from './scripts.ts'
-import type { Selection, Up } from './selection.ts'
+import type { ImageSelection, Up } from './selection.ts'
 import { listEdits, writeTags } from './tag-file.ts'
-import type { Image, LeftImage } from './types.ts'
+import type { LeftImage, PendingImage } from './types.ts'
 
 /** `name`: of the run. */
-type Pull = { name: string; images: Image[]; args: string[] }
+type Pull = { name: string; images: PendingImage[]; args: string[] }
 
 /** `recreate`: the arguments of that run. Jobs of earlier releases lack `expected`, `members` and `can go back`. */
 type Fields = {
   pull: Pull
-  packages: Image[]
+  packages: PendingImage[]
   recreate: string[]
-  expected: Expected[]
+  expected: ExpectedContainer[]
   members: string[]
   'can go back': boolean
   warnings: string[]
@@ -49,8 +49,8 @@ export const sourceOf = (name: string, digest = ''): string =>
 
 /** Why the update is no longer the one that was approved. */
 const whyNotAsApproved = (
-  { ups, fit, left }: Selection,
-  images: readonly Image[],
+  { ups, fit, left }: ImageSelection,
+  images: readonly PendingImage[],
 ): string | undefined => {
   for (const image of images) {
     const { name } = image
@@ -87,12 +87,16 @@ const refusal = (label: string, why: string): AppError =>
   )
 
 /** Until Jarvis has changed the tag, the files and the containers have the old name. */
-const asFiled = (image: Image): Image => {
+const asFiled = (image: PendingImage): PendingImage => {
   const { edit, replaces, ...rest } = image
   return edit && replaces ? { ...rest, name: replaces } : image
 }
 
-const planPull = async (target: Target, step: Step, wanted?: readonly Package[]): Promise<Pull> => {
+const planPull = async (
+  target: DockerGuest,
+  step: Step,
+  wanted?: readonly Package[],
+): Promise<Pull> => {
   const { label } = target
   const inventory = await listAsFiled(target)
   if (!inventory) throw refusal(label, 'Docker does not run in it.')
@@ -160,7 +164,7 @@ const argsOf = ({ project, services, oneShots }: Up): string[] => {
   return [project.sum, project.words, [...scales, ...services].join(' '), oneShots.join(' ')]
 }
 
-const expectedOf = (up: Up, images: readonly Image[]): Expected[] =>
+const expectedOf = (up: Up, images: readonly PendingImage[]): ExpectedContainer[] =>
   up.services
     .flatMap((name) => containersOf(up.project, name))
     .map(({ name, project, service, volumes, networks, image }) => {
@@ -171,7 +175,7 @@ const expectedOf = (up: Up, images: readonly Image[]): Expected[] =>
 /** `members` names all containers of its projects. `canGoBack`: moving the tags back undoes it. */
 export type Recreation = {
   args: string[]
-  expected: Expected[]
+  expected: ExpectedContainer[]
   members: string[]
   canGoBack: boolean
 }
@@ -182,7 +186,7 @@ const recreationIn = (saved: Partial<Fields>): Recreation | undefined => {
 }
 
 /** A tag can go back to only one image, and only a rollback puts a changed file back. */
-const canGoBack = (up: Up, images: readonly Image[]): boolean =>
+const canGoBack = (up: Up, images: readonly PendingImage[]): boolean =>
   up.services
     .flatMap((name) => containersOf(up.project, name))
     .every(({ image, digests }) => {
@@ -192,8 +196,8 @@ const canGoBack = (up: Up, images: readonly Image[]): boolean =>
 
 /** Or why there is none. */
 const planRecreation = async (
-  target: Target,
-  images: readonly Image[],
+  target: DockerGuest,
+  images: readonly PendingImage[],
 ): Promise<Recreation | string> => {
   const inventory = await listAsFiled(target)
   if (!inventory) return 'Docker does not run'
@@ -211,7 +215,7 @@ const planRecreation = async (
   )
 }
 
-type Update = { run: string; packages: readonly Image[] }
+type Update = { run: string; packages: readonly PendingImage[] }
 
 /** Like `recreateAsFiled`, after the change of a tag that the card has named. An update that has not begun takes that back. */
 export const recreate = async (
@@ -220,7 +224,7 @@ export const recreate = async (
   ref: GuestRef,
   update: Update,
   prove: (plan: Recreation) => Promise<void>,
-): Promise<Failure | undefined> => {
+): Promise<DetachedFailure | undefined> => {
   const edits = listEdits(update.packages[0])
   const hasBegun = (): boolean => record.get(step, 'recreate') !== undefined
   try {
@@ -248,7 +252,7 @@ const recreateAsFiled = async (
   ref: GuestRef,
   { run, packages }: Update,
   prove: (plan: Recreation) => Promise<void>,
-): Promise<Failure | undefined> => {
+): Promise<DetachedFailure | undefined> => {
   const target = { site, ref, label: `${ref.vmid}` }
   const plan = recreationIn(step.saved ?? {}) ?? (await planRecreation(target, packages))
   if (typeof plan === 'string') return { text: plan.replace(/\.$/, ''), isUnchanged: true }

@@ -3,12 +3,12 @@ import { posix } from 'node:path'
 import * as z from 'zod'
 import { hours } from '../../../base/clock.ts'
 import { nameOf } from '../../../base/sanitize.ts'
-import { type Labels, PREFIX } from '../../../cluster/inside/compose.ts'
+import { type ContainerLabels, PREFIX } from '../../../cluster/inside/compose.ts'
 import { mountOf } from './data.ts'
 import { linesAfter } from './projects.ts'
 import { isDigest, isPinned, isSameTag, partsOf } from './registry.ts'
 import { LABELS, SKIP_LABELS, VERSION_LABEL } from './scripts.ts'
-import type { Container, Inventory, Mount } from './types.ts'
+import type { DockerContainer, DockerInventory, Mount } from './types.ts'
 
 const text = z.string()
 const time = text.transform(Date.parse)
@@ -52,7 +52,7 @@ const ONE_SHOT_MS = hours(1)
 const hasRunBriefly = ({ policy, started, ended }: Row): boolean =>
   ['', 'no', 'on-failure'].includes(policy) && ended - started < ONE_SHOT_MS
 
-const volumesOf = ({ mounts }: Row): Container['volumes'] =>
+const volumesOf = ({ mounts }: Row): DockerContainer['volumes'] =>
   Object.fromEntries(
     (mounts ?? [])
       .filter(({ Type }) => Type === 'bind' || Type === 'volume')
@@ -63,7 +63,7 @@ const volumesOf = ({ mounts }: Row): Container['volumes'] =>
   )
 
 /** The labels of a stack of Portainer get the paths that its files have in the guest. */
-const locateStack = (labels: Labels, output: string): void => {
+const locateStack = (labels: ContainerLabels, output: string): void => {
   const names = ['working_dir', 'config_files', 'environment_file'].map(
     (name) => `${PREFIX}project.${name}`,
   )
@@ -72,7 +72,7 @@ const locateStack = (labels: Labels, output: string): void => {
   if (paths) for (const [i, name] of names.entries()) labels[name] = paths[i] ?? ''
 }
 
-const inventoryIn = (output: string): Inventory => {
+const inventoryIn = (output: string): DockerInventory => {
   const after = (start: string): string[] => linesAfter(output, start)
   const hasContainerdStore = after('store')[0] === 'containerd'
   const unstopped = after('unstopped')
@@ -85,7 +85,7 @@ const inventoryIn = (output: string): Inventory => {
     })
   const guest = mountsOf('guest')
   const images = after('image').map((line) => imageRow.parse(JSON.parse(line)))
-  const containers = after('container').map((line): Container => {
+  const containers = after('container').map((line): DockerContainer => {
     const row = containerRow.parse(JSON.parse(line))
     const { id, name, image, imageId, state, network } = row
     const exitCode = state === 'exited' ? row.exitCode : undefined
@@ -138,7 +138,7 @@ const inventoryIn = (output: string): Inventory => {
 }
 
 /** Undefined if a line is malformed. */
-export const parseInventory = (output: string): Inventory | undefined => {
+export const parseInventory = (output: string): DockerInventory | undefined => {
   try {
     return inventoryIn(output)
   } catch {

@@ -13,34 +13,44 @@ import { FILED, PROJECT } from './compose-script.ts'
 import { dataOf } from './data.ts'
 import { parseInventory } from './inventory.ts'
 import {
+  type ComposeConfig,
   groupProjects,
   hasUsableLabels,
   linesAfter,
   type Members,
   otherHomes,
-  type Project,
   parseProject,
   projectArgs,
-  type Unread,
+  type UnreadProject,
   wordsOf,
 } from './projects.ts'
 import { whyNotAsFiled } from './proof.ts'
 import { ASK, isDigest, isPinned, isSameTag, partsOf, questionOf, refusalOf } from './registry.ts'
 import { LIST, NO_DOCKER, SOURCE_LABEL } from './scripts.ts'
-import { type Selection, selectContainers, type Up, whyNotAsked } from './selection.ts'
+import { type ImageSelection, selectContainers, type Up, whyNotAsked } from './selection.ts'
 import { isVersionTag } from './tags.ts'
-import type { Container, Image, ImageLook, Inventory, LeftImage } from './types.ts'
+import type {
+  DockerContainer,
+  DockerInventory,
+  ImageLook,
+  LeftImage,
+  PendingImage,
+} from './types.ts'
 
 const PROJECTS_AT_ONCE = 3
 
 /** A guest, with its name for messages. */
-export type Target = { site: JobSite; ref: Machine; label: string }
+export type DockerGuest = { site: JobSite; ref: Machine; label: string }
 
 const unreadable = (label: string, why: string): AppError =>
   new AppError('conflict', `The Docker images of ${label} cannot be read: ${why}`)
 
 /** Undefined: no Docker runs. */
-export const list = async ({ site, ref, label }: Target): Promise<Inventory | undefined> => {
+export const list = async ({
+  site,
+  ref,
+  label,
+}: DockerGuest): Promise<DockerInventory | undefined> => {
   const { code, stdout, stderr } = await runOn(site.ssh, ref, { script: LIST, args: [] })
   if (code === NO_DOCKER) return undefined
   if (code !== 0)
@@ -53,11 +63,11 @@ export const list = async ({ site, ref, label }: Target): Promise<Inventory | un
   )
 }
 
-const hasVersionTag = (one: Container): boolean =>
+const hasVersionTag = (one: DockerContainer): boolean =>
   !whyNotAsked(one) && isVersionTag(partsOf(one.image).tag)
 
 /** Like `list`. A container whose version tag its owner has changed in the files counts as having the new one. */
-export const listAsFiled = async (target: Target): Promise<Inventory | undefined> => {
+export const listAsFiled = async (target: DockerGuest): Promise<DockerInventory | undefined> => {
   const { site, ref } = target
   const inventory = await list(target)
   if (!inventory) return undefined
@@ -92,9 +102,9 @@ export const listAsFiled = async (target: Target): Promise<Inventory | undefined
 
 /** Applications that have just started can keep a guest too busy to answer. */
 export const listPatiently = async (
-  target: Target,
+  target: DockerGuest,
   { signal }: Step,
-): Promise<Inventory | undefined> => {
+): Promise<DockerInventory | undefined> => {
   for (let tries = 0; tries < 10; tries++) {
     try {
       return await list(target)
@@ -105,14 +115,14 @@ export const listPatiently = async (
   return list(target)
 }
 
-const countProven = (project: Project | Unread): number =>
+const countProven = (project: ComposeConfig | UnreadProject): number =>
   'fault' in project ? -1 : project.members.filter((one) => !whyNotAsFiled(project, one)).length
 
 /** No label tells who has started a project, so `~` is taken for the home that gives its containers. */
 export const readProject = async (
-  { site, ref, label }: Target,
+  { site, ref, label }: DockerGuest,
   members: Members,
-): Promise<Project | Unread> => {
+): Promise<ComposeConfig | UnreadProject> => {
   const ask = async (home: string): Promise<string> => {
     const { code, stdout, stderr, timedOut } = await runOn(site.ssh, ref, {
       script: PROJECT,
@@ -135,18 +145,18 @@ export const readProject = async (
 }
 
 export const outdatedBy = (
-  containers: readonly Container[],
+  containers: readonly DockerContainer[],
   { name, to = '' }: Package,
-): Container[] =>
+): DockerContainer[] =>
   containers.filter(({ image, digests }) => isSameTag(image, name) && !digests.includes(to))
 
 /** Asks the registry of each container for the digest that it runs. */
 const askOrigins = async (
-  { site, ref }: Target,
-  containers: readonly Container[],
-): Promise<Map<Container, string>> => {
+  { site, ref }: DockerGuest,
+  containers: readonly DockerContainer[],
+): Promise<Map<DockerContainer, string>> => {
   const asked = containers.filter((one) => !whyNotAsked(one))
-  const listSources = ({ image, digests }: Container): string[] =>
+  const listSources = ({ image, digests }: DockerContainer): string[] =>
     digests.map((digest) => `${image.replace(/:[^:/]*$/, '')}@${digest}`)
   const args = [...new Set(asked.flatMap(listSources))].map(questionOf)
   const output = args.length > 0 ? (await runOn(site.ssh, ref, { script: ASK, args })).stdout : ''
@@ -160,15 +170,15 @@ const askOrigins = async (
 
 /** Reads the files of only those projects that `images` would change, because Compose is slow. */
 export const select = async (
-  target: Target,
-  inventory: Inventory,
-  images: readonly Image[],
-): Promise<Selection> => {
+  target: DockerGuest,
+  inventory: DockerInventory,
+  images: readonly PendingImage[],
+): Promise<ImageSelection> => {
   const outdated = images.flatMap((one) => outdatedBy(inventory.containers, one))
   const groups = groupProjects(inventory.containers).filter((members) =>
     members.some((one) => outdated.includes(one)),
   )
-  const projects: (Project | Unread)[] = []
+  const projects: (ComposeConfig | UnreadProject)[] = []
   for (let first = 0; first < groups.length; first += PROJECTS_AT_ONCE) {
     const batch = groups.slice(first, first + PROJECTS_AT_ONCE)
     projects.push(...(await Promise.all(batch.map((members) => readProject(target, members)))))
@@ -186,8 +196,8 @@ export const SIDE_EFFECTS = ['oneShots', 'followers'] as const
 export const servicesIn = (ups: readonly Up[], kind: (typeof SIDE_EFFECTS)[number]): string[] =>
   ups.flatMap((up) => up[kind].map((service) => `${up.project.members[0].project}/${service}`))
 
-export const withSideEffects = (update: Package, ups: readonly Up[]): Image => {
-  const image: Image = { ...update }
+export const withSideEffects = (update: Package, ups: readonly Up[]): PendingImage => {
+  const image: PendingImage = { ...update }
   const own = ups.filter(({ chosen }) => outdatedBy(chosen, update).length > 0)
   for (const { formerImage, version } of own.flatMap(({ chosen }) => outdatedBy(chosen, update))) {
     if (formerImage) image.replaces = formerImage
@@ -200,13 +210,13 @@ export const withSideEffects = (update: Package, ups: readonly Up[]): Image => {
   return image
 }
 
-export const filesOf = ({ labels }: Container): string[] => {
+export const filesOf = ({ labels }: DockerContainer): string[] => {
   const { files, envFiles, directory } = startOf(labels)
   return [...files, ...envFiles, `${directory}/.env`]
 }
 
 /** A stranger writes the label, so only a repository on a known forge becomes a link. */
-export const findReleaseNotes = ({ image, labels }: Pick<Container, 'image' | 'labels'>) => {
+export const findReleaseNotes = ({ image, labels }: Pick<DockerContainer, 'image' | 'labels'>) => {
   const [, repository] =
     /^(https:\/\/(?:github\.com|codeberg\.org)\/[\w-]+\/\w[\w.-]*?)(?:\.git)?\/?$/.exec(
       labels[SOURCE_LABEL] ?? '',
@@ -214,12 +224,15 @@ export const findReleaseNotes = ({ image, labels }: Pick<Container, 'image' | 'l
   return repository ? [{ image, url: `${repository}/releases` }] : []
 }
 
-export const askRegistries = async (target: Target, inventory: Inventory): Promise<ImageLook> => {
+export const askRegistries = async (
+  target: DockerGuest,
+  inventory: DockerInventory,
+): Promise<ImageLook> => {
   if (hasSupervisor(inventory.containers)) {
     const left: LeftImage[] = [{ name: 'Home Assistant', reason: 'managed', text: UPDATES_ITSELF }]
     return { hasDocker: true, waiting: [], current: 0, left, data: [] }
   }
-  const namesIn = (containers: readonly Container[]): string[] =>
+  const namesIn = (containers: readonly DockerContainer[]): string[] =>
     [...new Set(containers.map(({ image }) => image))].sort()
   const inUse = [
     ...groupProjects(inventory.containers).flat(),

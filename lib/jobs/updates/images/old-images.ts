@@ -1,22 +1,22 @@
 /** Gives the Compose projects of an update their old images again, and keeps their data. */
 
 import { harmless } from '../../../base/sanitize.ts'
-import type { GoingBack } from '../../../cluster/changes/data/inspect.ts'
+import type { DataRollback } from '../../../cluster/changes/data/inspect.ts'
 import { machineKey, runOn } from '../../../cluster/machine.ts'
 import type { GuestRef } from '../../../cluster/proxmox/guests.ts'
 import { causeIn, installOnce, newRunName } from '../../steps/detached.ts'
 import { defineRecord } from '../../steps/record.ts'
 import type { JobSite, Step } from '../../steps/types.ts'
 import { type Recreation, sourceOf } from './images.ts'
-import { list, listPatiently, type Target } from './look.ts'
+import { type DockerGuest, list, listPatiently } from './look.ts'
 import { whyNotAsBefore } from './proof.ts'
 import { CAN_GO_BACK, RUN } from './scripts.ts'
-import type { Image } from './types.ts'
+import type { PendingImage } from './types.ts'
 
 /** `run` names the installation that is undone. */
 export type ImageUpdate = Pick<Recreation, 'args' | 'expected'> & {
   run: string
-  packages: readonly Image[]
+  packages: readonly PendingImage[]
 }
 
 const record = defineRecord<{ 'run back': string }>()
@@ -29,10 +29,10 @@ const argsOf = ({ run, packages, args: [, , ...projects] }: ImageUpdate): string
 
 /** `at` is the time of the update's snapshot (ms). Within the job of the update, no look may have recorded its change yet. */
 export const describeGoingBack = (
-  { site, ref }: Pick<Target, 'site' | 'ref'>,
+  { site, ref }: Pick<DockerGuest, 'site' | 'ref'>,
   expected: ImageUpdate['expected'],
   at = 0,
-): GoingBack => {
+): DataRollback => {
   const services = expected.map(({ name }) => name)
   const { latest = site.clock.now() } =
     site.changes
@@ -44,7 +44,7 @@ export const describeGoingBack = (
 
 /** Says in a sentence why the guest is no longer as the update has left it. It changes nothing. */
 export const whyNotOldImages = async (
-  target: Target,
+  target: DockerGuest,
   update: ImageUpdate,
 ): Promise<string | undefined> => {
   const inventory = await list(target)

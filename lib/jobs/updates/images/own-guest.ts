@@ -4,7 +4,7 @@ import { posix } from 'node:path'
 import { readOwnContainer } from '../../../cluster/own-container.ts'
 import { holdsDatabase } from '../../versions/packages/databases.ts'
 import { isSameTag, partsOf } from './registry.ts'
-import type { Container } from './types.ts'
+import type { DockerContainer } from './types.ts'
 
 const ownId = (): string => readOwnContainer()?.id?.slice(0, 12) ?? hostname()
 
@@ -19,18 +19,18 @@ export const isJarvis = ({
   name,
   project,
   image,
-}: Pick<Container, 'id' | 'name' | 'project' | 'image'>): boolean => {
+}: Pick<DockerContainer, 'id' | 'name' | 'project' | 'image'>): boolean => {
   const ownName = project && name.startsWith(`${project}-`) ? name.slice(project.length) : name
   return id.slice(0, 12) === ownId() || /jarvis/i.test(`${ownName} ${image}`)
 }
 
-const isOnTheWay = ({ image, ports, networks }: Container): boolean =>
+const isOnTheWay = ({ image, ports, networks }: DockerContainer): boolean =>
   ON_THE_WAY.test(partsOf(image).path) ||
   ports.some((port) => PORTS.includes(port)) ||
   (networks.includes('host') && /nginx|httpd/.test(image))
 
 /** A proxy or a login provider may keep its settings in any database of its project. */
-export const isNeeded = (all: readonly Container[], one: Container): boolean =>
+export const isNeeded = (all: readonly DockerContainer[], one: DockerContainer): boolean =>
   isJarvis(one) ||
   isOnTheWay(one) ||
   all.some((other) => isJarvis(other) && [one.id, one.name].includes(other.networkOf ?? '')) ||
@@ -38,7 +38,10 @@ export const isNeeded = (all: readonly Container[], one: Container): boolean =>
     all.some((other) => other.project === one.project && isOnTheWay(other)))
 
 /** Follows the name of the container. Undefined if it may be updated. */
-export const whyNeeded = (all: readonly Container[], one: Container): string | undefined => {
+export const whyNeeded = (
+  all: readonly DockerContainer[],
+  one: DockerContainer,
+): string | undefined => {
   const project = all.filter((other) => other.project === one.project)
   if (isJarvis(one)) return 'is Jarvis itself. Update it in a terminal.'
   if (isNeeded(all, one)) return 'may be needed to reach Jarvis. Update it in a terminal.'

@@ -2,14 +2,14 @@
 import * as z from 'zod'
 import { composeWords, startOf, unusualPathIn } from '../../../cluster/inside/compose.ts'
 import { partsOf } from './registry.ts'
-import type { Container } from './types.ts'
+import type { DockerContainer } from './types.ts'
 
 const NAME = /^\w[\w.-]{0,127}$/
 
 /** The containers that one `docker compose up` manages. The first is the newest that runs, and its labels count. */
-export type Members = [Container, ...Container[]]
+export type Members = [DockerContainer, ...DockerContainer[]]
 
-export const hasUsableLabels = ({ project, service, labels }: Container): boolean => {
+export const hasUsableLabels = ({ project, service, labels }: DockerContainer): boolean => {
   const start = startOf(labels)
   return (
     NAME.test(project) &&
@@ -20,7 +20,7 @@ export const hasUsableLabels = ({ project, service, labels }: Container): boolea
 }
 
 /** After an override file is added, the containers that it does not change keep the shorter list of files. */
-const covers = (first: Container, other: Container): boolean => {
+const covers = (first: DockerContainer, other: DockerContainer): boolean => {
   const [ours, theirs] = [startOf(first.labels), startOf(other.labels)]
   return (
     first.project === other.project &&
@@ -30,7 +30,7 @@ const covers = (first: Container, other: Container): boolean => {
 }
 
 /** Only projects in which something runs. */
-export const groupProjects = (containers: readonly Container[]): Members[] => {
+export const groupProjects = (containers: readonly DockerContainer[]): Members[] => {
   const groups: Members[] = []
   const sorted = containers
     .filter(hasUsableLabels)
@@ -56,7 +56,7 @@ export const wordsOf = (members: Members, home: string): string => {
 }
 
 /** A tag from `.env` is often in the environment of its service too. */
-const formerly = ({ image, formerImage }: Container): string[] => {
+const formerly = ({ image, formerImage }: DockerContainer): string[] => {
   if (!formerImage) return []
   const literal = (text: string): string => text.replaceAll('.', '[.]')
   const [tag, formerTag] = [partsOf(image).tag, partsOf(formerImage).tag]
@@ -106,9 +106,9 @@ const config = z.object({
   secrets: resources,
   configs: resources,
 })
-export type Service = z.infer<typeof service>
+export type ComposeService = z.infer<typeof service>
 
-export type Project = z.infer<typeof config> & {
+export type ComposeConfig = z.infer<typeof config> & {
   members: Members
   words: string
   /** Of the installed Compose. */
@@ -126,7 +126,7 @@ export type Project = z.infer<typeof config> & {
 }
 
 const FAULTS = ['missing', 'no-plugin', 'invalid', 'slow'] as const
-export type Unread = { members: Members; fault: (typeof FAULTS)[number] | 'format' }
+export type UnreadProject = { members: Members; fault: (typeof FAULTS)[number] | 'format' }
 
 /** The rest of each line that begins with the word. */
 export const linesAfter = (output: string, word: string): string[] =>
@@ -135,7 +135,11 @@ export const linesAfter = (output: string, word: string): string[] =>
     .filter((line) => line.startsWith(`${word} `))
     .map((line) => line.slice(word.length + 1))
 
-export const parseProject = (members: Members, home: string, output: string): Project | Unread => {
+export const parseProject = (
+  members: Members,
+  home: string,
+  output: string,
+): ComposeConfig | UnreadProject => {
   const after = (word: string): string[] => linesAfter(output, word)
   const [end] = after('end')
   if (end !== 'read') return { members, fault: FAULTS.find((one) => one === end) ?? 'format' }

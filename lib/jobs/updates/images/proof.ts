@@ -2,27 +2,27 @@
 import { posix } from 'node:path'
 import { harmless, nameOf } from '../../../base/sanitize.ts'
 import { PREFIX, startOf } from '../../../cluster/inside/compose.ts'
-import type { Project, Service } from './projects.ts'
+import type { ComposeConfig, ComposeService } from './projects.ts'
 import { isSameTag } from './registry.ts'
-import type { Container } from './types.ts'
+import type { DockerContainer } from './types.ts'
 
-export const folderOf = ({ members }: Pick<Project, 'members'>): string =>
+export const folderOf = ({ members }: Pick<ComposeConfig, 'members'>): string =>
   startOf(members[0].labels).directory
 
 /** The services whose namespaces or volumes it uses. Compose recreates it with them. */
-export const parentsOf = ({ network_mode, ipc, pid, volumes_from }: Service): string[] => [
+export const parentsOf = ({ network_mode, ipc, pid, volumes_from }: ComposeService): string[] => [
   ...[network_mode, ipc, pid].flatMap((mode) => /^service:(.+)/.exec(mode)?.[1] ?? []),
   ...volumes_from.map((from) => from.split(':')[0]!),
 ]
 
 /** Compose itself finds nothing to change in it. */
-export const isKept = ({ plan }: Project, { name, runs }: Container): boolean =>
+export const isKept = ({ plan }: ComposeConfig, { name, runs }: DockerContainer): boolean =>
   plan.includes('complete') &&
   !plan.includes(`Container ${name} Recreate`) &&
   plan.some((line) => line.endsWith(runs ? ` ${name} Running` : ' Running'))
 
 /** Pairs of a path in the container and its volume or path in the guest. Anonymous volumes have no name to compare. */
-const mountsOf = (project: Project, service: Service): [string, string][] => {
+const mountsOf = (project: ComposeConfig, service: ComposeService): [string, string][] => {
   const mounts: [string, string][] = []
   for (const { type, source, target } of service.volumes) {
     const path = posix.resolve('/', target)
@@ -42,9 +42,9 @@ const listed = (names: readonly string[]): string => harmless(names.toSorted().j
 
 /** Compose's hash does not cover the names of volumes and networks. */
 const whyAttachedOtherwise = (
-  project: Project,
-  service: Service,
-  { name, volumes, networks }: Container,
+  project: ComposeConfig,
+  service: ComposeService,
+  { name, volumes, networks }: DockerContainer,
 ): string | undefined => {
   for (const [path, source] of mountsOf(project, service))
     if (volumes[path] !== source)
@@ -60,7 +60,11 @@ const whyAttachedOtherwise = (
 }
 
 /** Compose also recreates a container whose files are unchanged, for one of these reasons. */
-const hasOtherCause = (project: Project, service: Service, one: Container): boolean => {
+const hasOtherCause = (
+  project: ComposeConfig,
+  service: ComposeService,
+  one: DockerContainer,
+): boolean => {
   const release = (version = ''): string | undefined => /(?<!\d)\d+\.\d+\.\d+/.exec(version)?.[0]
   const dependencies = one.labels[`${PREFIX}depends_on`]!.split(',').filter(Boolean)
   return (
@@ -73,7 +77,7 @@ const hasOtherCause = (project: Project, service: Service, one: Container): bool
 }
 
 /** Sentences with the reason and the remedy, unless the files give this container. */
-export const whyNotAsFiled = (project: Project, one: Container): string | undefined => {
+export const whyNotAsFiled = (project: ComposeConfig, one: DockerContainer): string | undefined => {
   const [service, folder] = [project.services[one.service], folderOf(project)]
   const { name } = one
   const apply = `run docker compose up -d in ${folder}`
@@ -103,7 +107,7 @@ export const whyNotAsFiled = (project: Project, one: Container): string | undefi
 }
 
 /** Newer versions of Compose replace a network or volume whose definition has changed. */
-export const whyReplaced = (project: Project): string | undefined => {
+export const whyReplaced = (project: ComposeConfig): string | undefined => {
   const line = project.plan.find((one) => /^(?:Network|Volume) \S+ (?:Remov|exists)/.test(one))
   if (!line) return undefined
   const [kind = '', name = ''] = line.split(' ')
@@ -111,11 +115,14 @@ export const whyReplaced = (project: Project): string | undefined => {
 }
 
 /** A container before its update. `digest`: of the image that it is to get. */
-export type Expected = Pick<Container, 'name' | 'project' | 'service' | 'volumes' | 'networks'> & {
+export type ExpectedContainer = Pick<
+  DockerContainer,
+  'name' | 'project' | 'service' | 'volumes' | 'networks'
+> & {
   digest: string | undefined
 }
 
-const differenceOf = (before: Expected, now: Container): string | undefined => {
+const differenceOf = (before: ExpectedContainer, now: DockerContainer): string | undefined => {
   for (const [path, source] of Object.entries(before.volumes))
     if (now.volumes[path] !== source)
       return `no longer has ${harmless(source)} at ${harmless(path)}`
@@ -132,8 +139,8 @@ const differenceOf = (before: Expected, now: Container): string | undefined => {
 
 /** A clause about the first container without an equal successor. Compose may rename and renumber them. */
 export const whyNotAsBefore = (
-  expected: readonly Expected[],
-  containers: readonly Container[],
+  expected: readonly ExpectedContainer[],
+  containers: readonly DockerContainer[],
 ): string | undefined => {
   const free = new Set(containers)
   for (const before of expected) {

@@ -1,30 +1,34 @@
 /** Which services `docker compose up` is given for some new images. Compose decides what it does to each. Pure. */
-import type { Project } from './projects.ts'
+import type { ComposeConfig } from './projects.ts'
 import { folderOf, isKept, parentsOf, whyNotAsFiled, whyReplaced } from './proof.ts'
 import { isSameTag } from './registry.ts'
-import type { Container } from './types.ts'
+import type { DockerContainer } from './types.ts'
 
 const COMPLETED = 'service_completed_successfully'
 
-export const containersOf = ({ members }: Project, name: string): Container[] =>
+export const containersOf = ({ members }: ComposeConfig, name: string): DockerContainer[] =>
   members.filter(({ service }) => service === name)
 
-const runs = (project: Project, name: string): boolean => {
+const runs = (project: ComposeConfig, name: string): boolean => {
   const containers = containersOf(project, name)
   return containers.length > 0 && containers.every((one) => one.runs)
 }
 
-const dependenciesOf = ({ services }: Project, name: string): string[] =>
+const dependenciesOf = ({ services }: ComposeConfig, name: string): string[] =>
   Object.keys(services[name]?.depends_on ?? {}).filter((other) => services[other])
 
-const dependantsOf = ({ services }: Project, name: string): string[] =>
+const dependantsOf = ({ services }: ComposeConfig, name: string): string[] =>
   Object.keys(services).filter((other) => services[other]!.depends_on[name])
 
-const waitsFor = ({ services }: Project, name: string, other: string, until: string): boolean =>
-  services[name]?.depends_on[other]?.condition === until
+const waitsFor = (
+  { services }: ComposeConfig,
+  name: string,
+  other: string,
+  until: string,
+): boolean => services[name]?.depends_on[other]?.condition === until
 
 /** A service that does its work and ends, such as a migration, and that the owner's `up` would run again. */
-export const isOneShot = (project: Project, name: string): boolean => {
+export const isOneShot = (project: ComposeConfig, name: string): boolean => {
   const [service, dependants] = [project.services[name], dependantsOf(project, name)]
   const containers = containersOf(project, name)
   const inUse = dependants.filter((other) => isInUse(project, other))
@@ -44,32 +48,32 @@ export const isOneShot = (project: Project, name: string): boolean => {
   )
 }
 
-const isStopped = (project: Project, name: string): boolean =>
+const isStopped = (project: ComposeConfig, name: string): boolean =>
   containersOf(project, name).some((one) => !one.runs && !one.hasFinished)
 
-export const isInUse = (project: Project, name: string): boolean =>
+export const isInUse = (project: ComposeConfig, name: string): boolean =>
   runs(project, name) || isOneShot(project, name)
 
 /** Those that Compose restarts or recreates with the service, and those whose data it migrates. */
-const followersOf = (project: Project, name: string): string[] =>
+const followersOf = (project: ComposeConfig, name: string): string[] =>
   dependantsOf(project, name).filter((other) => {
     const service = project.services[other]!
     const isTied = service.depends_on[name]!.restart || parentsOf(service).includes(name)
     return isInUse(project, other) && (isTied || isOneShot(project, name))
   })
 
-export type Change = {
-  project: Project
+export type ProjectUpdate = {
+  project: ComposeConfig
   /** Its containers that are to get a new image. */
-  chosen: Container[]
+  chosen: DockerContainer[]
   /** All containers of the guest, and those whose tag moves. */
-  all: readonly Container[]
-  outdated: readonly Container[]
+  all: readonly DockerContainer[]
+  outdated: readonly DockerContainer[]
   /** These must stay up, so that Jarvis can be reached. */
-  needed: readonly Container[]
+  needed: readonly DockerContainer[]
 }
 
-const whyNotRunAgain = ({ project, all }: Change, name: string): string | undefined => {
+const whyNotRunAgain = ({ project, all }: ProjectUpdate, name: string): string | undefined => {
   const { members, services, editedAt } = project
   const containers = containersOf(project, name)
   const remedy = `run docker compose up -d in ${folderOf(project)}.`
@@ -89,7 +93,7 @@ const whyNotRunAgain = ({ project, all }: Change, name: string): string | undefi
     : `The one-shot service ${name} has no container to compare with its files. Check them, and ${remedy}`
 }
 
-const whyNotTouched = (change: Change, one: Container): string | undefined => {
+const whyNotTouched = (change: ProjectUpdate, one: DockerContainer): string | undefined => {
   const { project, chosen, all, outdated, needed } = change
   if (needed.includes(one))
     return `Compose would also restart ${one.name}, which may be needed to reach Jarvis. Update them in a terminal.`
@@ -107,7 +111,7 @@ const whyNotTouched = (change: Change, one: Container): string | undefined => {
     return undefined
   if (one.skipLabel)
     return `Compose would also recreate ${one.name}, which has the label ${one.skipLabel}. Remove the label, or update the project yourself.`
-  const follows = (other: Container): boolean =>
+  const follows = (other: DockerContainer): boolean =>
     project.members.includes(other) &&
     runs(project, other.service) &&
     project.services[other.service]?.network_mode === `service:${one.service}`
@@ -120,14 +124,14 @@ const whyNotTouched = (change: Change, one: Container): string | undefined => {
   )
 }
 
-const whyNotNamed = (change: Change, name: string): string | undefined =>
+const whyNotNamed = (change: ProjectUpdate, name: string): string | undefined =>
   (isOneShot(change.project, name) ? whyNotRunAgain(change, name) : undefined) ??
   containersOf(change.project, name)
     .map((one) => whyNotTouched(change, one))
     .find(Boolean)
 
 /** A service with the new image and without a container may be a migration that nothing waits for. */
-const whyIncomplete = ({ project, chosen, all }: Change): string | undefined => {
+const whyIncomplete = ({ project, chosen, all }: ProjectUpdate): string | undefined => {
   const [missing] =
     Object.entries(project.services).find(
       ([name, { image, scale }]) =>
@@ -143,10 +147,10 @@ const whyIncomplete = ({ project, chosen, all }: Change): string | undefined => 
 }
 
 /** All are names of services. `followers`: they run, and may restart because another one does. */
-export type Reach = { services: string[]; oneShots: string[]; followers: string[] }
+export type AffectedServices = { services: string[]; oneShots: string[]; followers: string[] }
 
 /** Or sentences that say why the project must be left alone. Half a project is never updated for such a reason. */
-export const reachOf = (change: Change): Reach | string => {
+export const reachOf = (change: ProjectUpdate): AffectedServices | string => {
   const { project, chosen } = change
   const [services, followers] = [new Set<string>(), new Set<string>()]
   const add = (name: string): void => {

@@ -5,18 +5,18 @@ import { harmless } from '../../../base/sanitize.ts'
 import { runOn } from '../../../cluster/machine.ts'
 import { FILED_WITH } from './compose-script.ts'
 import { dataOf, mountHolding } from './data.ts'
-import { filesOf, select, type Target, withSideEffects } from './look.ts'
+import { type DockerGuest, filesOf, select, withSideEffects } from './look.ts'
 import { groupProjects, linesAfter, type Members, wordsOf } from './projects.ts'
 import { ASK, isDigest, isImageName, partsOf, questionOf, refusalOf } from './registry.ts'
 import { findTagLines, planEdits, type TagLine } from './tag-file.ts'
 import { isDatabaseStep, newerTag } from './tags.ts'
-import type { Container, Image, Inventory, ProjectData } from './types.ts'
+import type { DockerContainer, DockerInventory, PendingImage, ProjectData } from './types.ts'
 
 /** `image` is as its containers name it. */
 export type Retag = { image: string; tag: string }
 
 /** `places`: where the files lie, which a rollback has to reach. */
-export type RetagPlan = { waiting: Image[]; data: ProjectData[]; places: ProjectData[] }
+export type RetagPlan = { waiting: PendingImage[]; data: ProjectData[]; places: ProjectData[] }
 
 const refuse = (why: string): AppError => new AppError('conflict', harmless(why, 600))
 
@@ -40,7 +40,7 @@ const isLineOf = (image: string, { lead }: TagLine): boolean => {
 
 /** Returns the images that the variable gives their tag. It returns none if `image` is not among them. */
 const listChanged = async (
-  { site, ref }: Target,
+  { site, ref }: DockerGuest,
   members: Members,
   variable: string,
   { image, tag }: Retag,
@@ -62,7 +62,7 @@ const listChanged = async (
 
 /** Returns the lines to change, and the images that get their tag from them. */
 const findLines = async (
-  target: Target,
+  target: DockerGuest,
   members: Members,
   wanted: Retag,
 ): Promise<{ lines: TagLine[]; olds: string[] }> => {
@@ -101,8 +101,8 @@ const findLines = async (
 
 /** Throws `conflict` with the reason if Jarvis must not make this change. */
 export const planRetag = async (
-  target: Target,
-  inventory: Inventory,
+  target: DockerGuest,
+  inventory: DockerInventory,
   wanted: Retag,
 ): Promise<RetagPlan> => {
   const { image, tag } = wanted
@@ -156,9 +156,9 @@ export const planRetag = async (
 
 /** Finds a container that the edited files leave on the old tag. A server and its worker must not part. */
 export const findLeftBehind = (
-  { containers }: Inventory,
-  images: readonly Image[],
-): Container | undefined => {
+  { containers }: DockerInventory,
+  images: readonly PendingImage[],
+): DockerContainer | undefined => {
   const olds = images.flatMap(({ edit, replaces }) => (edit && replaces ? replaces : []))
   return groupProjects(containers)
     .filter((members) => members.some(({ formerImage = '' }) => olds.includes(formerImage)))

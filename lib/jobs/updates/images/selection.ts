@@ -1,11 +1,11 @@
 /** Which containers get a new image, and why Jarvis leaves the others alone. Pure. */
 import { harmless } from '../../../base/sanitize.ts'
 import { isNeeded, whyNeeded } from './own-guest.ts'
-import { hasUsableLabels, type Project, type Unread } from './projects.ts'
+import { type ComposeConfig, hasUsableLabels, type UnreadProject } from './projects.ts'
 import { folderOf } from './proof.ts'
-import { isInUse, type Reach, reachOf } from './reach.ts'
+import { type AffectedServices, isInUse, reachOf } from './reach.ts'
 import { isDigest, isPinned, isSameTag, refusalOf } from './registry.ts'
-import type { Container, Inventory, LeftImage } from './types.ts'
+import type { DockerContainer, DockerInventory, LeftImage } from './types.ts'
 
 /** The text follows the name of the container. */
 type Why = [LeftImage['reason'], string]
@@ -16,7 +16,7 @@ const BUILT: Why = [
 ]
 
 /** No registry is asked about such a container. */
-export const whyNotAsked = (one: Container): Why | undefined => {
+export const whyNotAsked = (one: DockerContainer): Why | undefined => {
   if (isPinned(one.image))
     return ['pinned', 'is pinned to a digest. Name only a tag to get updates.']
   if (one.skipLabel)
@@ -26,7 +26,7 @@ export const whyNotAsked = (one: Container): Why | undefined => {
 }
 
 /** The containerd store gives every image a digest, so only its registry can tell that it was pulled. `answer` is from `ASK`. */
-const whyNotPulled = (one: Container, answer: string | undefined): Why | undefined => {
+const whyNotPulled = (one: DockerContainer, answer: string | undefined): Why | undefined => {
   if (answer === undefined || isDigest(answer)) return undefined
   const { reason } = refusalOf(one.image, answer.replace(/^error /, ''))
   return reason === 'not-found'
@@ -45,7 +45,7 @@ const STOPPED: Why = [
   'does not run, and Jarvis does not start it. Start it to get updates.',
 ]
 
-export const UNREAD: Record<Unread['fault'], (folder: string) => string> = {
+export const UNREAD: Record<UnreadProject['fault'], (folder: string) => string> = {
   missing: (folder) =>
     `was started in ${folder} with a file that the guest does not have. Put it back, or update the project in the tool that manages it, such as Portainer.`,
   'no-plugin': () =>
@@ -59,7 +59,7 @@ export const UNREAD: Record<Unread['fault'], (folder: string) => string> = {
 }
 
 /** What the labels and the state of the containers tell, without the files. */
-const whyUnfit = (all: readonly Container[], one: Container): Why | undefined => {
+const whyUnfit = (all: readonly DockerContainer[], one: DockerContainer): Why | undefined => {
   if (!one.project)
     return [
       'no-compose',
@@ -78,9 +78,9 @@ const whyUnfit = (all: readonly Container[], one: Container): Why | undefined =>
 }
 
 const whyNotChosen = (
-  { containers, hasContainerdStore }: Inventory,
-  project: Project | Unread | undefined,
-  one: Container,
+  { containers, hasContainerdStore }: DockerInventory,
+  project: ComposeConfig | UnreadProject | undefined,
+  one: DockerContainer,
 ): Why | undefined => {
   if (!project) return STOPPED
   if ('fault' in project)
@@ -107,20 +107,20 @@ const whyNotChosen = (
 }
 
 /** One `docker compose up`. */
-export type Up = Reach & { project: Project; chosen: Container[] }
+export type Up = AffectedServices & { project: ComposeConfig; chosen: DockerContainer[] }
 
 /** `fit`: the containers that are not left alone. */
-export type Selection = { ups: Up[]; fit: Container[]; left: LeftImage[] }
+export type ImageSelection = { ups: Up[]; fit: DockerContainer[]; left: LeftImage[] }
 
 /** `projects`: those with a container of `outdated`. `origins`: what the registries say about their present images. */
 export const selectContainers = (
-  inventory: Inventory,
-  outdated: readonly Container[],
-  projects: readonly (Project | Unread)[],
-  origins: ReadonlyMap<Container, string> = new Map(),
-): Selection => {
+  inventory: DockerInventory,
+  outdated: readonly DockerContainer[],
+  projects: readonly (ComposeConfig | UnreadProject)[],
+  origins: ReadonlyMap<DockerContainer, string> = new Map(),
+): ImageSelection => {
   const all = inventory.containers
-  const reasons = new Map<Container, Why>()
+  const reasons = new Map<DockerContainer, Why>()
   for (const one of all) {
     const project = projects.find(({ members }) => members.includes(one))
     let why = whyNotAsked(one) ?? whyUnfit(all, one)

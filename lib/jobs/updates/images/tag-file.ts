@@ -4,7 +4,7 @@ import { guestScript, type Machine, runOn } from '../../../cluster/machine.ts'
 import { causeIn } from '../../steps/detached.ts'
 import type { JobSite } from '../../steps/types.ts'
 import { linesAfter } from './projects.ts'
-import type { Image, TagEdit } from './types.ts'
+import type { PendingImage, TagEdit } from './types.ts'
 
 /** `$1`: the path of the image. `$2`: its tag. Then the files. Prints `FILE:NUMBER:` and each line up to the tag. */
 export const LINES_WITH_TAG = `lines_with_tag() (
@@ -127,7 +127,7 @@ export const planEdits = async (
   return edits
 }
 
-export const listEdits = (image: Image | undefined): TagEdit[] =>
+export const listEdits = (image: PendingImage | undefined): TagEdit[] =>
   image?.edit ? [image.edit, ...(image.otherEdits ?? [])] : []
 
 export const listLines = (edit: TagEdit): NonNullable<TagEdit['laterLines']> => [

@@ -39,13 +39,13 @@ echo 'status 200'`,
 )
 
 /** A line of a file, with its new text. */
-export type Change = { file: string; line: number; text: string }
+export type TagLineEdit = { file: string; line: number; text: string }
 
 /** `whyUnknown` is a clause. */
 export type TagLook = {
   image: string
   newer?: NewerTag | undefined
-  changes: Change[]
+  changes: TagLineEdit[]
   /** The nearest newer tag is a major step of a database. */
   isDatabaseStep?: boolean | undefined
   whyUnknown?: string
@@ -69,7 +69,7 @@ const baseOf = (host: string): string => {
   return `https://${host === 'docker.io' ? 'registry-1.' : ''}${host}`
 }
 
-const changesIn = (output: string, from: string, to: string): Change[] =>
+const changesIn = (output: string, from: string, to: string): TagLineEdit[] =>
   [...output.matchAll(/^line ([^:\n]+):(\d+):(.*)$/gm)].map(([, file, line, text = '']) => {
     const at = text.lastIndexOf(from)
     return {

@@ -1,4 +1,4 @@
-import type { Labels } from '../../../cluster/inside/compose.ts'
+import type { ContainerLabels } from '../../../cluster/inside/compose.ts'
 import type { Package } from '../packages.ts'
 
 /** With these, it is not known whether the image is current. */
@@ -46,7 +46,7 @@ export type TagEdit = {
 }
 
 /** `name` is the image as its containers name it, `from` and `to` are digests. */
-export type Image = Package & {
+export type PendingImage = Package & {
   /** As `PROJECT/SERVICE`: the one-shot services that its update runs again, and the others that it may restart. */
   oneShots?: string[]
   followers?: string[]
@@ -65,7 +65,7 @@ export type Versioned = { image: string; files: string[]; isCurrent: boolean }
 
 export type ImageLook = {
   hasDocker: boolean
-  waiting: Image[]
+  waiting: PendingImage[]
   current: number
   left: LeftImage[]
   data: ProjectData[]
@@ -76,7 +76,7 @@ export type ImageLook = {
 /** As in /proc/PID/mountinfo: `root` is the folder of the device that appears at `point`. */
 export type Mount = { device: string; root: string; point: string; type: string }
 
-export type Container = {
+export type DockerContainer = {
   id: string
   name: string
   image: string
@@ -109,12 +109,12 @@ export type Container = {
   /** Empty without Compose. */
   project: string
   service: string
-  labels: Labels
+  labels: ContainerLabels
   mounts: Mount[]
 }
 
-export type Inventory = {
-  containers: Container[]
+export type DockerInventory = {
+  containers: DockerContainer[]
   mounts: Mount[]
   hasContainerdStore: boolean
   hasJarvis?: boolean

@@ -32,13 +32,13 @@ export const fullStorageOf = (site: JobSite, { vmid, storages }: Probation): str
 }
 
 /** `in-the-way`: its rollback has not helped, and ZFS rolls back to an older snapshot only without it. */
-export type Ending = 'passed' | 'no-room' | 'in-the-way'
+export type ProbationEnding = 'passed' | 'no-room' | 'in-the-way'
 
 export const endingOf = (
   { probations, clock, isSuspected }: UpdateServices,
   site: JobSite,
   probation: Probation,
-): Ending | undefined => {
+): ProbationEnding | undefined => {
   if (probation.isRolledBack) {
     const older = probations.of(site.id, probation.vmid).filter(({ job }) => job < probation.job)
     return older.some((one) => one.snapshot && isSuspected(one)) ? 'in-the-way' : undefined
@@ -50,8 +50,10 @@ export const endingOf = (
   return fullStorageOf(site, probation) ? 'no-room' : undefined
 }
 
-export const mayDelete = (probation: Probation, ending: Ending | undefined): boolean =>
+export const mayDelete = (probation: Probation, ending: ProbationEnding | undefined): boolean =>
   probation.snapshot !== undefined && ending !== undefined && !probation.isKept
 
-export const mayRemoveImages = (probation: Probation, ending: Ending | undefined): boolean =>
-  keepsOldImages(probation) && (ending === 'passed' || probation.isOver === true)
+export const mayRemoveImages = (
+  probation: Probation,
+  ending: ProbationEnding | undefined,
+): boolean => keepsOldImages(probation) && (ending === 'passed' || probation.isOver === true)

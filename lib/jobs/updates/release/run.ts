@@ -2,7 +2,7 @@
 
 import { AppError, messageOf } from '../../../base/errors.ts'
 import { harmless } from '../../../base/sanitize.ts'
-import { type Failure, follow, installOnce, newRunName } from '../../steps/detached.ts'
+import { type DetachedFailure, follow, installOnce, newRunName } from '../../steps/detached.ts'
 import { defineRecord } from '../../steps/record.ts'
 import type { JobSite, Step } from '../../steps/types.ts'
 import type { GuestUpdate } from '../guest-notes.ts'
@@ -48,7 +48,7 @@ export const installRelease = (
   step: Step,
   { ref, run }: Pick<GuestUpdate, 'ref' | 'run'>,
   prove: () => Promise<void>,
-): Promise<Failure | undefined> =>
+): Promise<DetachedFailure | undefined> =>
   installOnce(site, step, ref, { script: RUN, name: run, args: ['install'] }, prove)
 
 /** The apt of Debian 13 rejects keys that its predecessor took. Returns sentences about what fails now. */

@@ -23,7 +23,11 @@ const TMP_IN_MEMORY =
   'Debian 13 keeps /tmp in memory, so large files there can use up the memory of the guest. To keep it on disk, run "systemctl mask tmp.mount" first'
 
 /** `why`: a sentence, if Jarvis must not do it. `byHand`: how its owner can, if only a database or Python is in the way. */
-export type Survey = { why: string | undefined; byHand?: string | undefined; warnings: string[] }
+export type ReleaseSurvey = {
+  why: string | undefined
+  byHand?: string | undefined
+  warnings: string[]
+}
 
 const isDebian = (address: string): boolean => /\bdebian\.org\b/.test(address)
 
@@ -71,7 +75,7 @@ const whyNotInside = (after: (word: string) => string[]): string | undefined => 
   return after('source').map(whyNotSource).find(Boolean)
 }
 
-export const judgeSurvey = (output: string): Survey => {
+export const judgeSurvey = (output: string): ReleaseSurvey => {
   if (!output.endsWith('end\n'))
     return { why: 'Jarvis does not understand what it has answered.', warnings: [] }
   const after = (word: string): string[] => linesAfter(output, word)

@@ -13,19 +13,19 @@ import { readApplication } from '../application/look.ts'
 import { dataOutside } from '../images/data.ts'
 import { readImages } from '../images/look.ts'
 import { readTags } from '../images/tag-look.ts'
-import { keepWaiting, type Look, type UpdateKind } from '../looks.ts'
+import { keepWaiting, type UpdateKind, type UpdateLook } from '../looks.ts'
 import { refreshWaiting } from '../manager.ts'
 import { readNeedsReboot } from '../old-code.ts'
 import { describeBroken, mayRecover } from '../repositories.ts'
 import { covers } from './bounds.ts'
 import { coveredBy, labelOf, lackOf, readWayBack, type ScheduleServices } from './standing.ts'
-import type { Run } from './store.ts'
+import type { ScheduleRun } from './store.ts'
 
 /** Within a run, a repository or registry that failed is asked again after this time. */
 const RETRY_MS = minutes(20)
 
 /** Why the look is incomplete for a reason that may pass, as sentences. */
-export const passingFaultIn = (look: Look<UpdateKind>): string | undefined => {
+export const passingFaultIn = (look: UpdateLook<UpdateKind>): string | undefined => {
   const left = look.found && 'left' in look.found ? look.found.left : []
   const passing = left.filter(({ reason }) =>
     ['registry-down', 'rate-limit', 'slow'].includes(reason),
@@ -39,13 +39,20 @@ export const passingFaultIn = (look: Look<UpdateKind>): string | undefined => {
 }
 
 /** If the clock was set back to before its start, no look could be new enough for it. */
-const openRun = ({ schedules, clock }: ScheduleServices, site: JobSite): Run | undefined => {
+const openRun = (
+  { schedules, clock }: ScheduleServices,
+  site: JobSite,
+): ScheduleRun | undefined => {
   const run = schedules.runOf(site.id)
   const now = clock.now()
   return run && !run.report && now >= run.from && now < run.until ? run : undefined
 }
 
-const isNeededBy = ({ from }: Run, look: Look<UpdateKind> | undefined, now: number): boolean =>
+const isNeededBy = (
+  { from }: ScheduleRun,
+  look: UpdateLook<UpdateKind> | undefined,
+  now: number,
+): boolean =>
   !look ||
   look.at < from ||
   (passingFaultIn(look) !== undefined && !isWithin(look.at, RETRY_MS, now))

@@ -11,10 +11,10 @@ import { kindsOf } from './bounds.ts'
 import { passingFaultIn } from './look.ts'
 import { selectionOf } from './selection.ts'
 import { coveredBy, isBackingUp, lackOf, type ScheduleServices } from './standing.ts'
-import type { Run } from './store.ts'
+import type { ScheduleRun } from './store.ts'
 
 /** A job of the run. Each is for one guest. */
-export type Attempt = {
+export type UpdateAttempt = {
   job: Job
   vmid: number
   kind: UpdateKind
@@ -32,15 +32,19 @@ type State = { reasons: string[]; needsPerson?: boolean | undefined } & (
 )
 
 /** `rehearsed`: what its rehearsal has installed, if that passed. */
-export type Item = State & {
+export type ScheduledUpdate = State & {
   guest: GuestState
   kind: UpdateKind
-  rehearsal: Attempt | undefined
+  rehearsal: UpdateAttempt | undefined
   rehearsed: Package[] | undefined
 }
 
 /** `whyOver`: why nothing more may begin, as sentences. */
-export type Progress = { attempts: Attempt[]; items: Item[]; whyOver: string | undefined }
+export type ScheduleProgress = {
+  attempts: UpdateAttempt[]
+  items: ScheduledUpdate[]
+  whyOver: string | undefined
+}
 
 /** A refusal may come from a lock that the last poll did not show yet. */
 const TRIES = 3
@@ -49,10 +53,10 @@ const MOST_JOBS = 5000
 /** The clock may have been set back during the run. */
 const EARLY_MS = minutes(120)
 
-export const keyOfItem = ({ guest, kind }: Pick<Item, 'guest' | 'kind'>): string =>
+export const keyOfItem = ({ guest, kind }: Pick<ScheduledUpdate, 'guest' | 'kind'>): string =>
   `${guest.vmid} ${kind}`
 
-const attemptsOf = ({ jobs }: ScheduleServices, site: JobSite, run: Run): Attempt[] =>
+const attemptsOf = ({ jobs }: ScheduleServices, site: JobSite, run: ScheduleRun): UpdateAttempt[] =>
   jobs
     .list({
       target: updatesTarget({ site: site.id }),
@@ -75,7 +79,7 @@ const attemptsOf = ({ jobs }: ScheduleServices, site: JobSite, run: Run): Attemp
     })
 
 /** An attempt that has changed nothing and has proven nothing bad does not hold up the other guests. */
-export const isFailure = ({ job, result }: Attempt): boolean =>
+export const isFailure = ({ job, result }: UpdateAttempt): boolean =>
   result?.outcome === 'rolled-back' ||
   result?.outcome === 'broke' ||
   job.state === 'cancelled' ||
@@ -84,8 +88,8 @@ export const isFailure = ({ job, result }: Attempt): boolean =>
 const whyOver = (
   services: ScheduleServices,
   site: JobSite,
-  run: Run,
-  attempts: readonly Attempt[],
+  run: ScheduleRun,
+  attempts: readonly UpdateAttempt[],
 ) => {
   const schedule = services.schedules.of(site.id)
   const failure = attempts.find(isFailure)
@@ -103,8 +107,8 @@ const whyOver = (
 const stateOf = (
   services: ScheduleServices,
   site: JobSite,
-  run: Run,
-  { guest, kind }: Pick<Item, 'guest' | 'kind'>,
+  run: ScheduleRun,
+  { guest, kind }: Pick<ScheduledUpdate, 'guest' | 'kind'>,
   hasFailed: boolean,
 ): State => {
   const { looks, clock } = services
@@ -133,9 +137,13 @@ const stateOf = (
     : { is: 'ready', due, reasons }
 }
 
-export const progressOf = (services: ScheduleServices, site: JobSite, run: Run): Progress => {
+export const progressOf = (
+  services: ScheduleServices,
+  site: JobSite,
+  run: ScheduleRun,
+): ScheduleProgress => {
   const attempts = attemptsOf(services, site, run)
-  const items: Item[] = []
+  const items: ScheduledUpdate[] = []
   for (const guest of coveredBy(services, site, run.bounds))
     for (const kind of kindsOf(run.bounds)) {
       const own = attempts.filter((one) => one.vmid === guest.vmid && one.kind === kind)

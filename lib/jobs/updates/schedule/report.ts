@@ -1,7 +1,12 @@
 /** The one message after a run of the schedule. Pure. */
 import { count } from '../../../base/format.ts'
 import { harmless } from '../../../base/sanitize.ts'
-import { type Attempt, type Item, isFailure, type Progress } from './progress.ts'
+import {
+  isFailure,
+  type ScheduledUpdate,
+  type ScheduleProgress,
+  type UpdateAttempt,
+} from './progress.ts'
 import { labelOf } from './standing.ts'
 
 const MOST_LINES = 30
@@ -15,19 +20,22 @@ const section = (title: string, lines: readonly string[]): string[] => {
   return [[title, ...lines.slice(0, MOST_LINES).map((line) => `- ${line}`), ...more].join('\n')]
 }
 
-const textOf = ({ job, result }: Attempt): string =>
+const textOf = ({ job, result }: UpdateAttempt): string =>
   sentence(
     job.state === 'failed' || job.state === 'cancelled' ? `${job.text}` : (result?.text ?? ''),
   )
 
-const withTitle = (one: Attempt): string => `${one.job.title}: ${textOf(one)}`
+const withTitle = (one: UpdateAttempt): string => `${one.job.title}: ${textOf(one)}`
 
 const PROBATION = 'During a probation, Jarvis offers a rollback if something fails.'
 
-const isUpdated = (attempt: Attempt): boolean => attempt.result?.outcome === 'updated'
+const isUpdated = (attempt: UpdateAttempt): boolean => attempt.result?.outcome === 'updated'
 
 /** Guests with the same reason share a line. */
-const linesOf = (items: readonly Item[], reasonsOf: (item: Item) => string[]): string[] => {
+const linesOf = (
+  items: readonly ScheduledUpdate[],
+  reasonsOf: (item: ScheduledUpdate) => string[],
+): string[] => {
   const byReason = new Map<string, Set<string>>()
   for (const item of items)
     for (const reason of reasonsOf(item))
@@ -42,7 +50,7 @@ export type Summary = { subject: string; text: string; isBad: boolean }
 
 /** `whyOver`: why it has ended early. `nodes`: sentences about the updates of nodes. */
 export const summaryOf = (
-  { attempts, items }: Progress,
+  { attempts, items }: ScheduleProgress,
   whyOver: string | undefined,
   nodes: string | undefined,
   hasProbation: boolean,

@@ -6,9 +6,9 @@ import { harmless } from '../../../base/sanitize.ts'
 import type { GuestState } from '../../../cluster/state/types.ts'
 import type { JobSite } from '../../steps/types.ts'
 import { isHeld } from '../../versions/packages/holds.ts'
-import type { Application } from '../application/look.ts'
+import type { UpdatableApplication } from '../application/look.ts'
 import { isDowngrade, isNewMajor } from '../application/updater.ts'
-import type { Image, LeftImage } from '../images/types.ts'
+import type { LeftImage, PendingImage } from '../images/types.ts'
 import { describeLeftovers, type KeptPackage, keptFor, listOf } from '../leftovers.ts'
 import { type UpdateKind, waitingIn } from '../looks.ts'
 import type { Waiting } from '../manager.ts'
@@ -26,7 +26,7 @@ const LATE_MS = hours(1)
  * `held`: clauses about the updates that are not due.
  * `needsPerson`: something stays outdated against the owner's will, and no later run changes that.
  */
-export type Selection = { due: Package[]; held: string[]; needsPerson: boolean }
+export type PackageSelection = { due: Package[]; held: string[]; needsPerson: boolean }
 
 const STUCK_IMAGES: LeftImage['reason'][] = ['login', 'not-found', 'project', 'shared']
 
@@ -50,7 +50,7 @@ const namesOf = (updates: readonly Package[]): string =>
   )
 
 /** Returns a clause if a person has to read about the update of this application first. */
-const findRisk = (application: Application, update: Package): string | undefined => {
+const findRisk = (application: UpdatableApplication, update: Package): string | undefined => {
   const name = namesOf([update])
   if (application.advisories?.length)
     return `a breaking change is announced for ${name}, so only you can ask for its update`
@@ -67,7 +67,7 @@ export const selectionOf = (
   site: JobSite,
   { guest: { vmid }, kind }: { guest: GuestState; kind: UpdateKind },
   bounds: Bounds,
-): Selection => {
+): PackageSelection => {
   const guest = { site: site.id, vmid }
   const isSecurityOnly = kind === 'packages' && bounds.packages === 'security'
   const look = looks.of(guest, kind)
@@ -83,7 +83,7 @@ export const selectionOf = (
   const images = kind === 'images' ? looks.of(guest, kind)?.found : undefined
   const suspects = new Map<Probation, Package[]>()
   let lastJob = 0
-  const waiting: Image[] = waitingIn(look)
+  const waiting: PendingImage[] = waitingIn(look)
   const { application } = (kind === 'application' && looks.of(guest, kind)?.found) || {}
   const risk = application && waiting[0] && findRisk(application, waiting[0])
   const uncovered = waiting.filter(
@@ -131,7 +131,9 @@ export const selectionOf = (
   const behind = waiting
     .filter((one) => !due.includes(one))
     .flatMap(({ oneShots = [] }) => oneShots)
-  const ahead = due.filter(({ oneShots }: Image) => oneShots?.some((name) => behind.includes(name)))
+  const ahead = due.filter(({ oneShots }: PendingImage) =>
+    oneShots?.some((name) => behind.includes(name)),
+  )
   if (ahead.length > 0)
     held.push(`${namesOf(ahead)} must wait for the other images of the same project`)
 

@@ -8,7 +8,7 @@ import type { Presence } from '../../../incidents/diagnosis/presence/presence.ts
 import type { Jobs } from '../../jobs.ts'
 import type { WhyPaused } from '../../schedules/approval.ts'
 import { guestKey } from '../../steps/holds.ts'
-import { readSettings, type Settings } from '../../steps/settings.ts'
+import { type GuestSettings, readSettings } from '../../steps/settings.ts'
 import type { JobSite } from '../../steps/types.ts'
 import { canSnapshot } from '../../steps/way-back.ts'
 import { readZfs } from '../../steps/zfs.ts'
@@ -91,7 +91,7 @@ export const lackOf = (
 export const whyNoWayBack = async (
   site: JobSite,
   ref: GuestRef,
-  settings: Settings,
+  settings: GuestSettings,
 ): Promise<string | undefined> => {
   if (await canSnapshot(site, ref)) return undefined
   const unsaved = disksIn(settings).filter(

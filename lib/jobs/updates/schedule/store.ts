@@ -3,7 +3,7 @@
 import type { Db } from '../../../base/db/db.ts'
 import type { SiteId } from '../../../base/sites.ts'
 import type { Approved } from '../../schedules/approval.ts'
-import type { Times, Window } from '../../schedules/window.ts'
+import type { ScheduleWindow, Times } from '../../schedules/window.ts'
 
 export type Bounds = Times & {
   /** Undefined: all guests. */
@@ -27,30 +27,30 @@ export type Bounds = Times & {
 }
 export type UpdateSchedule = Bounds & Approved
 
-export type Refusal = { at: number; tries: number; text: string }
-export type Report = { at: number; subject: string; text: string }
+export type ScheduleRefusal = { at: number; tries: number; text: string }
+export type ScheduleReport = { at: number; subject: string; text: string }
 
 /** What has run is read from its jobs, which have the window in their input. */
-export type Run = Window & {
+export type ScheduleRun = ScheduleWindow & {
   bounds: Bounds
   /** Tells its schedule from a later one. */
   approvedAt: number
   /** Jarvis was not running during its window. */
   isMissed: boolean
   /** By guest and kind: `302 images`. */
-  refusals: Record<string, Refusal>
+  refusals: Record<string, ScheduleRefusal>
   /** Undefined while it goes on. */
-  report?: Report | undefined
+  report?: ScheduleReport | undefined
   /** That of the run before. */
-  earlier?: Report | undefined
+  earlier?: ScheduleReport | undefined
 }
 
 export type ScheduleStore = {
   of(site: SiteId): UpdateSchedule | undefined
   set(site: SiteId, schedule: UpdateSchedule | undefined): void
-  runOf(site: SiteId): Run | undefined
+  runOf(site: SiteId): ScheduleRun | undefined
   /** `together` is stored with it, or not at all. */
-  setRun(site: SiteId, run: Run, together?: () => void): void
+  setRun(site: SiteId, run: ScheduleRun, together?: () => void): void
 }
 
 export const createScheduleStore = (db: Db): ScheduleStore => {

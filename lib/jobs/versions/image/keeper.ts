@@ -3,7 +3,7 @@ import type { Survey } from '../../../cluster/changes/services/types.ts'
 import type { InstalledVersion } from '../../../cluster/changes/working-version.ts'
 import { hasSupervisor } from '../../../cluster/inside/home-assistant.ts'
 import { VERSION_LABEL } from '../../updates/images/scripts.ts'
-import { type Keeper, locateVersion } from '../types.ts'
+import { locateVersion, type VersionKeeper } from '../types.ts'
 import { PRINT_WEIGHTS } from './data-script.ts'
 import { PRINT_RECORD } from './record-script.ts'
 
@@ -89,4 +89,4 @@ keep() {
   { docker image save "$image" && : >saved; } | gzip -1 >${ARCHIVE} && rm saved && has_layers
 }`
 
-export const imageKeeper: Keeper = { list, functions }
+export const imageKeeper: VersionKeeper = { list, functions }

@@ -6,12 +6,12 @@ import type { ImageChange } from '../../../cluster/changes/types.ts'
 import { hasSupervisor } from '../../../cluster/inside/home-assistant.ts'
 import { guestScript, machineKey, runOn } from '../../../cluster/machine.ts'
 import { dataOf, mountOf } from '../../updates/images/data.ts'
-import { list, type Target } from '../../updates/images/look.ts'
+import { type DockerGuest, list } from '../../updates/images/look.ts'
 import { isJarvis } from '../../updates/images/own-guest.ts'
 import { linesAfter } from '../../updates/images/projects.ts'
 import { ASK, isDigest, partsOf, questionOf, refusalOf } from '../../updates/images/registry.ts'
 import { PRELUDE } from '../../updates/images/scripts.ts'
-import type { Container, Inventory, ProjectData } from '../../updates/images/types.ts'
+import type { DockerContainer, DockerInventory, ProjectData } from '../../updates/images/types.ts'
 import { whyNotOlder } from '../packages/databases.ts'
 import type { HeldVersion } from '../packages/holds.ts'
 import { refuse } from '../packages/refusal.ts'
@@ -67,8 +67,8 @@ const OBSTACLES: Record<string, string> = {
 }
 
 const requireReplaceable = async (
-  { site, ref }: Target,
-  containers: readonly Container[],
+  { site, ref }: DockerGuest,
+  containers: readonly DockerContainer[],
 ): Promise<void> => {
   const args = containers.map(({ id }) => id)
   const { code, stdout } = await runOn(site.ssh, ref, { script: FIND_OBSTACLES, args })
@@ -83,7 +83,7 @@ const isAnonymous = (volume: string): boolean => /^[0-9a-f]{64}$/.test(volume)
 
 /** Watchtower and a repeated `docker run` give the new container empty volumes in place of its anonymous ones. */
 const findLostVolumes = (
-  { volumes }: Container,
+  { volumes }: DockerContainer,
   { formerVolumes = {} }: ImageChange,
   unused: readonly string[],
 ): Record<string, string> =>
@@ -96,7 +96,7 @@ const findLostVolumes = (
 
 /** Registries delete old images, and the containerd store also gives a digest to an image that was built in the guest. */
 const requireInRegistry = async (
-  { site, ref }: Target,
+  { site, ref }: DockerGuest,
   subject: string,
   tag: string,
   source: string | undefined,
@@ -113,7 +113,7 @@ const requireInRegistry = async (
 
 /** Takes the `undoArgs` of a plan, and throws if one of their images is neither in the guest nor in its registry. */
 export const requireNewerImages = async (
-  target: Target,
+  target: DockerGuest,
   [, , , lines = '']: readonly string[],
 ): Promise<void> => {
   for (const line of lines.split('\n')) {
@@ -129,8 +129,8 @@ export const requireNewerImages = async (
 
 /** The returned change has the present image, because the container may have got yet another image. */
 const confirm = async (
-  target: Target,
-  all: readonly Container[],
+  target: DockerGuest,
+  all: readonly DockerContainer[],
   change: ImageChange,
 ): Promise<Reverted> => {
   const { name, from, formerTag, formerVolumes = {} } = change
@@ -158,7 +158,7 @@ const confirm = async (
 /** `docker stop` ends a container with one of these codes. */
 const STOPPED = [0, 137, 143]
 
-const isStillInUse = (all: readonly Container[], { name, to }: ImageChange): boolean =>
+const isStillInUse = (all: readonly DockerContainer[], { name, to }: ImageChange): boolean =>
   all.some(
     (one) => one.name === name && one.imageId === to && !STOPPED.includes(one.exitCode ?? -1),
   )
@@ -201,7 +201,10 @@ const listUndoWarnings = ({ one, lostVolumes }: Reverted): string[] =>
     )
 
 /** Returns the lines for `undo`. A worker goes back with the container whose image it has. */
-const describeFound = (recreated: readonly Container[], reverted: readonly Reverted[]): string =>
+const describeFound = (
+  recreated: readonly DockerContainer[],
+  reverted: readonly Reverted[],
+): string =>
   recreated
     .map(({ name, runs, imageId }) => {
       const formers = reverted.flatMap(({ change }) => (change.to === imageId ? change.from : []))
@@ -210,7 +213,10 @@ const describeFound = (recreated: readonly Container[], reverted: readonly Rever
     .join('\n')
 
 /** The kernel lists no mounts of a container that has crashed, so its bind mounts come from Docker. */
-const listData = (inventory: Inventory, recreated: readonly Container[]): ProjectData[] => {
+const listData = (
+  inventory: DockerInventory,
+  recreated: readonly DockerContainer[],
+): ProjectData[] => {
   const containers = recreated.map((one) => {
     const binds = Object.entries(one.volumes).filter(([, source]) => source.startsWith('/'))
     const mounts = binds.flatMap(([point, source]) => mountOf(inventory.mounts, source, point))
@@ -225,7 +231,7 @@ const listData = (inventory: Inventory, recreated: readonly Container[]): Projec
  * back too, as far as they can. Throws `conflict` with the reason.
  */
 export const planFormerImages = async (
-  target: Target,
+  target: DockerGuest,
   items: readonly ImageChange[],
   paths: readonly string[],
   together: readonly ImageChange[] = [],

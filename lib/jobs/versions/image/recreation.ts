@@ -1,30 +1,37 @@
 /** Plans the run that gives containers their former images: through Compose, or else from Docker's records of them. */
 import type { ImageChange } from '../../../cluster/changes/types.ts'
 import { sourceOf } from '../../updates/images/images.ts'
-import { filesOf, readProject, type Target } from '../../updates/images/look.ts'
+import { type DockerGuest, filesOf, readProject } from '../../updates/images/look.ts'
 import { hasUsableLabels } from '../../updates/images/projects.ts'
 import { parentsOf, whyNotAsFiled, whyReplaced } from '../../updates/images/proof.ts'
 import { containersOf } from '../../updates/images/reach.ts'
 import { isSameTag } from '../../updates/images/registry.ts'
-import type { Container } from '../../updates/images/types.ts'
+import type { DockerContainer } from '../../updates/images/types.ts'
 import { refuse } from '../packages/refusal.ts'
 
 /** `lostVolumes` has the anonymous volumes that the update has left behind, by their paths in the container. */
-export type Reverted = { one: Container; change: ImageChange; lostVolumes: Record<string, string> }
+export type Reverted = {
+  one: DockerContainer
+  change: ImageChange
+  lostVolumes: Record<string, string>
+}
 
-export type Recreation = { args: string[]; undoArgs: string[]; recreated: Container[] }
+export type VersionRecreation = { args: string[]; undoArgs: string[]; recreated: DockerContainer[] }
 
 const toFormerWords = ({ from, formerTag, formerSource = '-' }: ImageChange): string =>
   `${from} ${formerTag} ${formerSource}`
 
-const toPresentWords = ({ imageId, image, digests: [digest] }: Container): string =>
+const toPresentWords = ({ imageId, image, digests: [digest] }: DockerContainer): string =>
   `${imageId} ${image} ${digest ? sourceOf(image, digest) : '-'}`
 
-const findParent = (one: Container, others: readonly Container[]): Container | undefined =>
+const findParent = (
+  one: DockerContainer,
+  others: readonly DockerContainer[],
+): DockerContainer | undefined =>
   others.find(({ id, name }) => one.networkOf === id || one.networkOf === name)
 
 /** A worker with the same image goes back too. */
-const isTwin = (one: Container, other: Container): boolean =>
+const isTwin = (one: DockerContainer, other: DockerContainer): boolean =>
   one.project !== '' &&
   one.project === other.project &&
   one.imageId === other.imageId &&
@@ -36,11 +43,11 @@ export const keepsNewTag = ({ one, change }: Reverted, paths: readonly string[])
 
 /** Compose knows the order of the starts. Returns undefined if it would change more than the images. */
 export const planWithCompose = async (
-  target: Target,
-  all: readonly Container[],
+  target: DockerGuest,
+  all: readonly DockerContainer[],
   reverted: readonly Reverted[],
   paths: readonly string[],
-): Promise<Recreation | undefined> => {
+): Promise<VersionRecreation | undefined> => {
   const chosen = reverted.map(({ one }) => one)
   const first = chosen[0]!
   const members = all.filter((one) => one.project === first.project && hasUsableLabels(one))
@@ -51,7 +58,7 @@ export const planWithCompose = async (
   if (!reverted.every(fits)) return undefined
   const project = await readProject(target, [first, ...members.filter((one) => one !== first)])
   if ('fault' in project) return undefined
-  const isTied = (one: Container, other: Container): boolean => {
+  const isTied = (one: DockerContainer, other: DockerContainer): boolean => {
     const filed = project.services[one.service]
     if (!filed || !one.runs) return false
     return isTwin(one, other) || parentsOf(filed).includes(other.service)
@@ -59,7 +66,7 @@ export const planWithCompose = async (
   const recreated = members.filter((one) =>
     chosen.some((other) => one === other || isTied(one, other)),
   )
-  const isCutOff = (one: Container): boolean =>
+  const isCutOff = (one: DockerContainer): boolean =>
     one.runs && !recreated.includes(one) && findParent(one, recreated) !== undefined
   const differs = recreated.some((one) => whyNotAsFiled(project, one)) || whyReplaced(project)
   if (differs || all.some(isCutOff)) return undefined
@@ -83,15 +90,15 @@ const toMounts = (paths: readonly string[], volumes: Record<string, string>): st
 
 /** The containers are created in their former order, and those in the network of another come last. */
 export const planFromRecords = (
-  all: readonly Container[],
+  all: readonly DockerContainer[],
   reverted: readonly Reverted[],
-): Recreation => {
-  const findOwn = (one: Container): Reverted | undefined =>
+): VersionRecreation => {
+  const findOwn = (one: DockerContainer): Reverted | undefined =>
     reverted.find((item) => item.one === one)
-  const findChange = (one: Container): ImageChange | undefined =>
+  const findChange = (one: DockerContainer): ImageChange | undefined =>
     (findOwn(one) ?? reverted.find((item) => one.runs && isTwin(one, item.one)))?.change
   const changed = all.filter(findChange)
-  const rank = (one: Container): number => (one.networkOf ? 1 : 0)
+  const rank = (one: DockerContainer): number => (one.networkOf ? 1 : 0)
   const recreated = all
     .filter((one) => changed.includes(one) || (one.runs && findParent(one, changed)))
     .sort((a, b) => rank(a) - rank(b) || a.createdAt - b.createdAt)

@@ -1,7 +1,7 @@
 /** The versions that were taken back in a guest, and that no update brings again. */
 import { isSameTag, partsOf } from '../../updates/images/registry.ts'
 import { newerTag } from '../../updates/images/tags.ts'
-import type { InGuest, LookStore } from '../../updates/looks.ts'
+import type { GuestInSite, LookStore } from '../../updates/looks.ts'
 import type { Package } from '../../updates/packages.ts'
 
 /** Only an image has `digests`. Its `name` is then its tag, and its `version` is for people. */
@@ -10,12 +10,12 @@ export type HeldVersion = { name: string; version: string; digests?: string[] }
 /** `job` has taken it back at the time `at` (ms). */
 export type Hold = HeldVersion & { job: number; at: number }
 
-export const listHolds = (looks: LookStore, guest: InGuest): Hold[] =>
+export const listHolds = (looks: LookStore, guest: GuestInSite): Hold[] =>
   looks.of(guest, 'holds')?.found ?? []
 
 export const dropHolds = (
   looks: LookStore,
-  guest: InGuest,
+  guest: GuestInSite,
   isOver: (hold: Hold) => boolean,
 ): void => {
   const { at = 0, found = [] } = looks.of(guest, 'holds') ?? {}
@@ -26,7 +26,7 @@ export const dropHolds = (
 /** Can be repeated. */
 export const addHolds = (
   looks: LookStore,
-  guest: InGuest,
+  guest: GuestInSite,
   versions: readonly HeldVersion[],
   { job, at }: Pick<Hold, 'job' | 'at'>,
 ): void => {
@@ -37,13 +37,17 @@ export const addHolds = (
   })
 }
 
-export const isHeld = (looks: LookStore, guest: InGuest, { name, to = '' }: Package): boolean =>
+export const isHeld = (looks: LookStore, guest: GuestInSite, { name, to = '' }: Package): boolean =>
   listHolds(looks, guest).some((hold) =>
     hold.digests ? hold.digests.includes(to) : hold.name === name && hold.version === to,
   )
 
 /** No look asks for the digest of a tag that the guest has left, so such a hold ends with a later tag. */
-export const hasLaterTag = (looks: LookStore, guest: InGuest, { name, digests }: Hold): boolean => {
+export const hasLaterTag = (
+  looks: LookStore,
+  guest: GuestInSite,
+  { name, digests }: Hold,
+): boolean => {
   const { repository, tag } = partsOf(name)
   const related = (looks.of(guest, 'tags')?.found ?? []).filter(
     ({ image }) => partsOf(image).repository === repository,

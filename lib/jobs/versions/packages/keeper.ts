@@ -2,7 +2,7 @@
 
 import type { InstalledVersion } from '../../../cluster/changes/working-version.ts'
 import { RUN_IN } from '../scripts.ts'
-import type { Keeper } from '../types.ts'
+import type { VersionKeeper } from '../types.ts'
 
 /**
  * Builds a package from its installed files. A configuration file that the owner has edited is left out: dpkg would
@@ -39,7 +39,7 @@ keep() {
   fi && [ -s package.deb ] && is_installed "$@"
 }`
 
-export const packageKeeper: Keeper = {
+export const packageKeeper: VersionKeeper = {
   functions: FUNCTIONS,
   list({ services }) {
     const found = new Map<string, InstalledVersion>()

@@ -6,7 +6,7 @@ import {
 } from '../../../cluster/changes/programs/listing.ts'
 import { identifyProgram, listStamps, toPlace } from '../../../cluster/changes/programs/program.ts'
 import type { InstalledVersion } from '../../../cluster/changes/working-version.ts'
-import type { Keeper } from '../types.ts'
+import type { VersionKeeper } from '../types.ts'
 
 /** `pack FILE` archives the paths on its input. pnpm and uv make hard links, which could not be unpacked one by one. */
 export const PACK = `pack() {
@@ -74,7 +74,7 @@ keep() {
     [ "$(list_program "$@" | sum_code)" = "$(sum_code <manifest)" ] && is_installed "$@"
 }`
 
-export const programKeeper: Keeper = {
+export const programKeeper: VersionKeeper = {
   functions: FUNCTIONS,
   list({ services }) {
     const found = new Map<string, InstalledVersion>()

@@ -13,38 +13,42 @@ import { SECRET_BYTES } from './totp.ts'
 import type { PasskeySite } from './web-authn.ts'
 
 /** The person, and the browser session in which the password was entered. */
-export type Owner = { account: Account; session: string }
+export type FactorOwner = { account: Account; session: string }
 
 type AppSettings = {
   /** A new secret for an authenticator app, sealed for the browser until the app is confirmed. */
-  beginApp(owner: Owner): string
+  beginApp(owner: FactorOwner): string
   /** The secret in such a step, for the page that shows it to its owner. */
   secretIn(step: string | undefined, account: Account): Buffer | undefined
   /** Throws `invalid` for a wrong code. Returns recovery codes if there were none. */
-  finishApp(step: string | undefined, owner: Owner, code: string): Promise<string[] | undefined>
+  finishApp(
+    step: string | undefined,
+    owner: FactorOwner,
+    code: string,
+  ): Promise<string[] | undefined>
 }
 
 type PasskeySettings = {
   passkeyOptions(
-    owner: Owner,
+    owner: FactorOwner,
     site: PasskeySite,
   ): Promise<{ options: PasskeyOptions; step: string }>
   addPasskey(
     step: string | undefined,
-    owner: Owner,
+    owner: FactorOwner,
     made: { name: string; response: string; site: PasskeySite },
   ): Promise<Passkey>
   /** With the last passkey, none is asked for after the password any more. */
-  removePasskey(owner: Owner, id: string): Passkey
+  removePasskey(owner: FactorOwner, id: string): Passkey
 }
 
 export type FactorSettings = AppSettings &
   PasskeySettings & {
     /** Asks for a passkey after the password. Returns recovery codes if there were none. */
-    askForPasskey(owner: Owner): Promise<string[] | undefined>
+    askForPasskey(owner: FactorOwner): Promise<string[] | undefined>
     /** Stops asking for one of the second factors. */
-    remove(owner: Owner, kind: FactorKind): void
-    newRecoveryCodes(owner: Owner): Promise<string[]>
+    remove(owner: FactorOwner, kind: FactorKind): void
+    newRecoveryCodes(owner: FactorOwner): Promise<string[]>
   }
 
 /** What the browser keeps while a factor is set up. */

@@ -10,9 +10,9 @@ import type { LoginThrottle } from '../login-throttle.ts'
 import type { Passwords } from '../password.ts'
 import type { People } from '../people.ts'
 import { createIdentities } from '../provider/identities.ts'
-import { createProvider, type Provider } from '../provider/provider.ts'
+import { createProvider, type LoginProvider } from '../provider/provider.ts'
 import type { Random } from '../secret.ts'
-import type { Sessions } from '../sessions.ts'
+import type { LoginSessions } from '../sessions.ts'
 import type { UnconfirmedLogins } from '../unconfirmed.ts'
 import { createFactorSettings, type FactorSettings } from './factor-settings.ts'
 import { createLoginSteps, type LoginSteps } from './login-steps.ts'
@@ -45,7 +45,7 @@ export type FactorLogins = {
   factorSettings: FactorSettings
   lostFactors: LostFactors
   /** Undefined if none is configured. */
-  provider: Provider | undefined
+  provider: LoginProvider | undefined
 }
 
 type Options = Stored &
@@ -53,7 +53,7 @@ type Options = Stored &
     bus?: Pick<Bus<Events>, 'emit'> | undefined
     tries: LoginThrottle
     accounts: Accounts
-    sessions: Sessions
+    sessions: LoginSessions
     people: People
     logins: Logins
     unconfirmed: UnconfirmedLogins

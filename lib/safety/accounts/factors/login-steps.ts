@@ -7,7 +7,13 @@ import type { Db } from '../../../base/db/db.ts'
 import { AppError } from '../../../base/errors.ts'
 import type { Account, Accounts } from '../accounts.ts'
 import { type AttemptCounter, countAttempt } from '../count-attempt.ts'
-import { type Login, type Logins, type Opened, type Proven, throttleKeys } from '../login.ts'
+import {
+  type LoginRequest,
+  type Logins,
+  type OpenedSession,
+  type Proven,
+  throttleKeys,
+} from '../login.ts'
 import { network } from '../login-throttle.ts'
 import type { UnconfirmedLogins } from '../unconfirmed.ts'
 import type { PasskeyOptions, Passkeys } from './passkeys.ts'
@@ -16,29 +22,33 @@ import type { SecondFactors } from './second-factors.ts'
 import type { PasskeySite } from './web-authn.ts'
 
 /** What has been proven: `password`, `passkey`, the name of the provider. */
-export type Proof = { with: string; next?: string | undefined; isRemembered?: boolean | undefined }
+export type LoginProof = {
+  with: string
+  next?: string | undefined
+  isRemembered?: boolean | undefined
+}
 
 /** What the browser keeps between two steps, sealed. */
 export type LoginStep = { challenge?: string | undefined } & (
   | {
       who: Proven
-      proof: Proof
+      proof: LoginProof
       /** When the login was made, if it waits for a confirmation; see lib/safety/accounts/unconfirmed.ts. */
       waitsSince?: number | undefined
     }
   | { who?: undefined }
 )
 
-type Place = Pick<Login, 'from' | 'browser'>
-export type Finished = Opened & Proof
+type LoginOrigin = Pick<LoginRequest, 'from' | 'browser'>
+export type Finished = OpenedSession & LoginProof
 
 export type LoginSteps = {
   /** Opens a session, or returns the step that the browser has to keep until the second factor. */
-  proceed(who: Proven, proof: Proof, place: Place): Finished | { step: string }
+  proceed(who: Proven, proof: LoginProof, place: LoginOrigin): Finished | { step: string }
   /** The account that waits for its second factor; undefined if the step has expired. */
   waiting(step: string | undefined): Account | undefined
   /** Takes a code of the app or a recovery code. Throws `unauthorized` or `busy`. */
-  finishWithCode(step: string | undefined, typed: string, place: Place): Promise<Finished>
+  finishWithCode(step: string | undefined, typed: string, place: LoginOrigin): Promise<Finished>
   /** Asks for a passkey: after a password for one of that account, else for any. */
   passkeyOptions(
     step: string | undefined,
@@ -48,7 +58,7 @@ export type LoginSteps = {
   finishWithPasskey(
     step: string | undefined,
     answer: { response: string; site: PasskeySite; isRemembered?: boolean | undefined },
-    place: Place,
+    place: LoginOrigin,
   ): Promise<Finished>
 }
 
@@ -78,12 +88,12 @@ export const createLoginSteps = (options: Options): LoginSteps => {
     return isSame && step.waitsSince === waitsSince(who) ? step : undefined
   }
 
-  const enter = (who: Proven, proof: Proof, place: Place): Finished => ({
+  const enter = (who: Proven, proof: LoginProof, place: LoginOrigin): Finished => ({
     ...logins.enter(who, { ...place, with: proof.with, isRemembered: proof.isRemembered }),
     ...proof,
   })
   /** Each step opens one session. */
-  const finish = (step: string, who: Proven, proof: Proof, place: Place): Finished => {
+  const finish = (step: string, who: Proven, proof: LoginProof, place: LoginOrigin): Finished => {
     if (!steps.use(step)) throw expired()
     return enter(who, proof, place)
   }
@@ -130,7 +140,7 @@ export const createLoginSteps = (options: Options): LoginSteps => {
   }
 }
 
-const withFactor = (proof: Proof, factor: string): Proof => ({
+const withFactor = (proof: LoginProof, factor: string): LoginProof => ({
   ...proof,
   with: `${proof.with}, ${factor}`,
 })

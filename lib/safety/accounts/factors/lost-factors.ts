@@ -3,7 +3,7 @@ import { AppError } from '../../../base/errors.ts'
 import type { Bus } from '../../../base/event-bus.ts'
 import type { Events } from '../../../base/events/types.ts'
 import type { Account, Accounts } from '../accounts.ts'
-import { type Login, type Logins, type Proven, unconfirmedLogin } from '../login.ts'
+import { type LoginRequest, type Logins, type Proven, unconfirmedLogin } from '../login.ts'
 import type { SecondFactors } from './second-factors.ts'
 
 export type LostFactors = {
@@ -14,7 +14,7 @@ export type LostFactors = {
    */
   remove(
     name: string,
-    proof: Pick<Login, 'name' | 'password' | 'from'>,
+    proof: Pick<LoginRequest, 'name' | 'password' | 'from'>,
   ): Promise<{ account: Account; by: Proven }>
 }
 

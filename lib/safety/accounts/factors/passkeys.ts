@@ -4,7 +4,7 @@ import type { Db } from '../../../base/db/db.ts'
 import { AppError } from '../../../base/errors.ts'
 import { clean } from '../../../base/log.ts'
 import type { Account } from '../accounts.ts'
-import type { Answer, PasskeySite } from './web-authn.ts'
+import type { PasskeyAnswer, PasskeySite } from './web-authn.ts'
 
 export type Passkey = {
   id: string
@@ -24,14 +24,14 @@ export type Passkeys = {
   list(accountId?: number): Passkey[]
   optionsForNew(account: Account, site: PasskeySite): Promise<PasskeyOptions>
   /** Stores a new passkey. Throws `invalid` if the browser's answer is not genuine. */
-  add(account: Account, name: string, answer: Answer): Promise<Passkey>
+  add(account: Account, name: string, answer: PasskeyAnswer): Promise<Passkey>
   /** For one account after its password, else for everybody. */
   optionsToLogIn(site: PasskeySite, accountId?: number): Promise<PasskeyOptions>
   /**
    * The passkey that gave the answer; `accountId` as for the options. Throws `unauthorized` if it is unknown,
    * of another account, or not genuine.
    */
-  check(answer: Answer, accountId?: number): Promise<Passkey>
+  check(answer: PasskeyAnswer, accountId?: number): Promise<Passkey>
   /** Throws `not-found`. */
   remove(accountId: number, id: string): Passkey
 }
@@ -118,7 +118,7 @@ const credentials = (db: Db, accountId: number, { host }: PasskeySite) =>
     .map(({ id, transports }) => ({ id, transports: transports.split(' ').filter(Boolean) }))
 
 /** Checks the signature. */
-const counterAfter = async (answer: Answer, stored: Stored, needsPerson: boolean) => {
+const counterAfter = async (answer: PasskeyAnswer, stored: Stored, needsPerson: boolean) => {
   const { signedCounter } = await protocol()
   const { id, counter } = stored
   const credential = { id, counter, publicKey: new Uint8Array(stored.publicKey) }

@@ -4,11 +4,11 @@
  */
 import { type Clock, isWithin, minutes } from '../../../base/clock.ts'
 import { AppError } from '../../../base/errors.ts'
-import { type Login, type Logins, unconfirmedLogin } from '../login.ts'
+import { type LoginRequest, type Logins, unconfirmedLogin } from '../login.ts'
 
 export type RecentPasswords = {
   /** Checks the password for a session. Throws `unauthorized`, `busy`, or `forbidden` if it is not confirmed. */
-  enter(session: string, proof: Pick<Login, 'name' | 'password' | 'from'>): Promise<void>
+  enter(session: string, proof: Pick<LoginRequest, 'name' | 'password' | 'from'>): Promise<void>
   isEntered(session: string): boolean
   /** Throws `unauthorized` unless the password was entered. */
   demand(session: string): void

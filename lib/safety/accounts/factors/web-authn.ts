@@ -54,10 +54,10 @@ export const requestOptions = (
   })
 
 /** The answer of the browser as JSON, and what it must match. */
-export type Answer = { response: string; challenge: string; site: PasskeySite }
+export type PasskeyAnswer = { response: string; challenge: string; site: PasskeySite }
 
 /** The key of a new passkey. Throws if the answer is not genuine. */
-export const createdKey = async ({ response, challenge, site }: Answer) => {
+export const createdKey = async ({ response, challenge, site }: PasskeyAnswer) => {
   const { verified, registrationInfo } = await verifyRegistrationResponse({
     response: JSON.parse(response) as RegistrationResponseJSON,
     expectedChallenge: challenge,
@@ -72,7 +72,7 @@ export const createdKey = async ({ response, challenge, site }: Answer) => {
 
 /** The new counter of a passkey that has signed. Throws if the answer is not genuine. */
 export const signedCounter = async (
-  { response, challenge, site }: Answer,
+  { response, challenge, site }: PasskeyAnswer,
   credential: { id: string; publicKey: Uint8Array<ArrayBuffer>; counter: number },
   /** A fingerprint, face or PIN is needed, because there was no password. */
   needsPerson: boolean,

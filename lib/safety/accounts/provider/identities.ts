@@ -15,11 +15,11 @@ import type { Scope } from '../auth.ts'
 import type { Passwords } from '../password.ts'
 import type { People } from '../people.ts'
 import { newSecret, type Random } from '../secret.ts'
-import type { Sessions } from '../sessions.ts'
-import type { Person } from './open-id.ts'
+import type { LoginSessions } from '../sessions.ts'
+import type { ProviderPerson } from './open-id.ts'
 
 /** A person of the provider who may open an account. */
-export type Identity = {
+export type ProviderIdentity = {
   accountId: number
   /** The name at the provider when it was connected. */
   name: string
@@ -34,12 +34,12 @@ export type Identities = {
    * The account that the person opens. Makes one for members of the configured groups. Throws
    * `forbidden` for everybody else.
    */
-  admit(person: Person): Promise<Account>
+  admit(person: ProviderPerson): Promise<Account>
   /** Lets the person open this account. Throws `conflict` if they open another one. */
-  connect(person: Person, account: Account): void
+  connect(person: ProviderPerson, account: Account): void
   /** Throws `conflict` for an account that was made for its person. */
   disconnect(accountId: number): void
-  of(accountId: number): Identity | undefined
+  of(accountId: number): ProviderIdentity | undefined
 }
 
 type Options = {
@@ -49,7 +49,7 @@ type Options = {
   random: Random
   passwords: Passwords
   accounts: Accounts
-  sessions: Sessions
+  sessions: LoginSessions
   people: Pick<People, 'revokeKeysOf'>
   bus?: Pick<Bus<Events>, 'emit'> | undefined
 }
@@ -57,11 +57,12 @@ type Options = {
 export const createIdentities = (options: Options): Identities => {
   const { settings, db, clock, bus, accounts, sessions, people } = options
   const { name, roles } = settings
-  const identityOfPerson = ({ issuer, subject }: Person) =>
+  const identityOfPerson = ({ issuer, subject }: ProviderPerson) =>
     identityIn(db, 'issuer = ? and subject = ?', [issuer, subject])
   const identityOfAccount = (accountId: number) => identityIn(db, 'account_id = ?', [accountId])
 
-  const accountOf = ({ accountId }: Identity) => accounts.list().find(({ id }) => id === accountId)!
+  const accountOf = ({ accountId }: ProviderIdentity) =>
+    accounts.list().find(({ id }) => id === accountId)!
 
   /** The role of an account that was made for a person is the one that the provider names now. */
   const updateRole = (account: Account, role: Scope | undefined) => {
@@ -110,7 +111,11 @@ export const createIdentities = (options: Options): Identities => {
   }
 }
 
-const identityIn = (db: Db, where: string, values: (string | number)[]): Identity | undefined => {
+const identityIn = (
+  db: Db,
+  where: string,
+  values: (string | number)[],
+): ProviderIdentity | undefined => {
   const row = db.first<{ accountId: number; name: string; owns: number; changed: number }>(
     `select i.account_id as accountId, i.name, i.owns_account as owns,
        a.password_at > a.created_at as changed
@@ -124,8 +129,8 @@ const identityIn = (db: Db, where: string, values: (string | number)[]): Identit
 
 const insertIdentity = (
   { db, clock }: Pick<Options, 'db' | 'clock'>,
-  { issuer, subject, name }: Person,
-  { accountId, ownsAccount }: Pick<Identity, 'accountId' | 'ownsAccount'>,
+  { issuer, subject, name }: ProviderPerson,
+  { accountId, ownsAccount }: Pick<ProviderIdentity, 'accountId' | 'ownsAccount'>,
 ) =>
   db.run(
     `insert into identities (issuer, subject, account_id, name, owns_account, linked_at)
@@ -133,7 +138,11 @@ const insertIdentity = (
     [issuer, subject, accountId, name, ownsAccount, clock.now()],
   )
 
-const makeAccount = async (options: Options, person: Person, role: Scope): Promise<Account> => {
+const makeAccount = async (
+  options: Options,
+  person: ProviderPerson,
+  role: Scope,
+): Promise<Account> => {
   const { settings, db, clock, bus, random, passwords } = options
   const request = { name: accountNameOf(person.name), role, by: settings.name }
   // A password that nobody knows.
@@ -178,7 +187,7 @@ const nameTaken = ({ message }: AppError, provider: string) =>
     next: `If the account is yours, log in with its password and connect it with ${provider} in the settings. Otherwise ask an admin for an invitation.`,
   })
 
-const notAdmitted = ({ name, groups }: Person, settings: ProviderSettings) =>
+const notAdmitted = ({ name, groups }: ProviderPerson, settings: ProviderSettings) =>
   new AppError(
     'forbidden',
     `${settings.name} knows ${clean(name).slice(0, 60)}, but no account here belongs to them.`,

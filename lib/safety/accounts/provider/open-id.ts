@@ -22,19 +22,19 @@ import type { ProviderSettings } from '../../../base/config/login.ts'
 import { explained } from './provider-errors.ts'
 
 /** What the answer of the provider must match. Only the browser that began the login keeps it. */
-export type Checks = { state: string; nonce: string; verifier: string }
+export type OpenIdChallenge = { state: string; nonce: string; verifier: string }
 
 /** A person as the provider describes them. `subject` is the only name that never changes. */
-export type Person = { issuer: string; subject: string; name: string; groups: string[] }
+export type ProviderPerson = { issuer: string; subject: string; name: string; groups: string[] }
 
 /** Seconds. */
 const TIMEOUT = 10
 
 export type OpenId = {
   /** The address at the provider where the person logs in; it returns to `redirect`. */
-  begin(redirect: string): Promise<{ url: string; checks: Checks }>
+  begin(redirect: string): Promise<{ url: string; checks: OpenIdChallenge }>
   /** Reads the address to which the provider has returned. Throws errors that name the next step. */
-  finish(answer: string, checks: Checks): Promise<Person>
+  finish(answer: string, checks: OpenIdChallenge): Promise<ProviderPerson>
 }
 
 export const createOpenId = (settings: ProviderSettings): OpenId => {
@@ -69,7 +69,10 @@ export const createOpenId = (settings: ProviderSettings): OpenId => {
     return { url: url.href, checks }
   }
 
-  const finish = async (answer: string, { state, nonce, verifier }: Checks): Promise<Person> => {
+  const finish = async (
+    answer: string,
+    { state, nonce, verifier }: OpenIdChallenge,
+  ): Promise<ProviderPerson> => {
     const config = await provider()
     const tokens = await authorizationCodeGrant(config, new URL(answer), {
       pkceCodeVerifier: verifier,
@@ -121,7 +124,7 @@ const personOf = (
   subject: string,
   claims: Record<string, unknown>,
   claim: string,
-): Person => {
+): ProviderPerson => {
   const names = [claims.preferred_username, claims.name, subject]
   const name = names.find((n): n is string => typeof n === 'string' && n !== '') ?? subject
   const groups = [claims[claim]].flat().filter((group) => typeof group === 'string')

@@ -7,31 +7,31 @@ import type { ProviderSettings } from '../../../base/config/login.ts'
 import { AppError } from '../../../base/errors.ts'
 import type { Account, Accounts } from '../accounts.ts'
 import { type AttemptCounter, countAttempt } from '../count-attempt.ts'
-import type { Owner } from '../factors/factor-settings.ts'
+import type { FactorOwner } from '../factors/factor-settings.ts'
 import type { SealedSteps } from '../factors/sealed-steps.ts'
 import type { Proven } from '../login.ts'
 import { network } from '../login-throttle.ts'
 import type { UnconfirmedLogins } from '../unconfirmed.ts'
 import type { Identities } from './identities.ts'
-import type { Checks, OpenId } from './open-id.ts'
+import type { OpenId, OpenIdChallenge } from './open-id.ts'
 
 /** `redirect`: the address here to which the provider returns. */
 export type ProviderStep = {
   redirect: string
-  checks: Checks
+  checks: OpenIdChallenge
   next?: string | undefined
   /** Connects this account instead of logging in. */
   connect?: { account: string; session: string } | undefined
 }
 
-export type Provider = {
+export type LoginProvider = {
   name: string
   identities: Pick<Identities, 'disconnect' | 'of'>
   /** The address at the provider, and what the browser keeps meanwhile. */
   begin(request: {
     redirect: string
     next?: string | undefined
-    connect?: Owner | undefined
+    connect?: FactorOwner | undefined
   }): Promise<{ url: string; step: string }>
   /**
    * Reads the query with which the provider has returned. `session` is that of the browser. Throws errors
@@ -51,7 +51,7 @@ type Options = AttemptCounter & {
   unconfirmed: Pick<UnconfirmedLogins, 'isNewAccount'>
 }
 
-export const createProvider = (options: Options): Provider => {
+export const createProvider = (options: Options): LoginProvider => {
   const { settings, steps, accounts, identities, unconfirmed } = options
   let client: Promise<OpenId> | undefined
   const openId = () => {

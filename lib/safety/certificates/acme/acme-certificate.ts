@@ -6,7 +6,7 @@ import { type Clock, hours } from '../../../base/clock.ts'
 import type { AcmeSettings } from '../../../base/config/acme.ts'
 import { errorText, toAppError } from '../../../base/errors.ts'
 import { writePrivateFile } from '../../../base/private-file.ts'
-import type { Pair } from '../authority.ts'
+import type { PemPair } from '../authority.ts'
 import { coversHost, factsOf } from '../inspect.ts'
 import { type PairFile, readPair, writePair } from '../pair-file.ts'
 import { openAcme } from './client.ts'
@@ -17,7 +17,7 @@ import { orderCertificate } from './order.ts'
 export type AcmeFailure = { at: number; again: number; count: number; reason: string }
 
 export type AcmeCertificate = {
-  current(): Pair | undefined
+  current(): PemPair | undefined
   failure(): AcmeFailure | undefined
   /** Orders a certificate if one is due. Never throws; a failed attempt is repeated later. */
   renew(how?: { now?: boolean }): Promise<void>

@@ -2,7 +2,7 @@
 import { type Clock, sleep } from '../../../base/clock.ts'
 import { AppError } from '../../../base/errors.ts'
 import { clean } from '../../../base/log.ts'
-import { createRequest, type Pair } from '../authority.ts'
+import { createRequest, type PemPair } from '../authority.ts'
 import type { AcmeAnswer, AcmeClient } from './client.ts'
 import type { DnsProvider } from './dns.ts'
 
@@ -18,7 +18,7 @@ export const orderCertificate = async (
   acme: AcmeClient,
   names: readonly string[],
   { dns, clock }: { dns: DnsProvider; clock: Clock },
-): Promise<Pair> => {
+): Promise<PemPair> => {
   const identifiers = names.map((value) => ({ type: 'dns', value }))
   const order = await acme.post<Order>(acme.newOrder, { identifiers })
   // One after the other, because DuckDNS holds one value for all names of a domain.
@@ -66,7 +66,7 @@ const finalized = async (
   clock: Clock,
   { location, body }: AcmeAnswer<Order>,
   names: readonly string[],
-): Promise<Pair> => {
+): Promise<PemPair> => {
   const { der, key } = await createRequest(names)
   await acme.post(body.finalize, { csr: der.toString('base64url') })
   const { body: done } = await polled<Order>(acme, clock, location, 'processing')

@@ -3,7 +3,7 @@
  * that keep it so. All others are RED; the known ones have a reason for the approval card.
  */
 import { isStateless } from '../../tiers.ts'
-import type { ParsedArguments, Rule, ShellTarget } from '../rule.ts'
+import type { CommandRule, ParsedArguments, ShellTarget } from '../rule.ts'
 
 const guest = ({ operands }: ParsedArguments): ShellTarget => ({ kind: 'guest', id: operands[0]! })
 const container = ({ operands }: ParsedArguments): ShellTarget => ({
@@ -15,7 +15,7 @@ const service = ({ operands }: ParsedArguments): ShellTarget => ({
   id: operands.at(-1)!,
 })
 
-type Rest = Partial<Rule>
+type Rest = Partial<CommandRule>
 
 const undoable = (
   name: string,
@@ -25,9 +25,9 @@ const undoable = (
   match: readonly string[],
   notMatch: readonly string[],
   rest: Rest = {},
-): Rule => ({ name, tier: 'YELLOW', flags, operands, why, match, notMatch, ...rest })
+): CommandRule => ({ name, tier: 'YELLOW', flags, operands, why, match, notMatch, ...rest })
 
-const ofGuest = (program: 'qm' | 'pct'): Rule[] => {
+const ofGuest = (program: 'qm' | 'pct'): CommandRule[] => {
   const pve = { style: 'pve', target: guest } as const
   const p = program
   // `qm` and `pct` differ here, according to the help of PVE 9.2.11.
@@ -119,7 +119,7 @@ const ofGuest = (program: 'qm' | 'pct'): Rule[] => {
   ]
 }
 
-const engine = (name: string): Rule[] =>
+const engine = (name: string): CommandRule[] =>
   ['start', 'stop', 'restart'].map((verb) =>
     undoable(
       `${name} ${verb}`,
@@ -162,7 +162,7 @@ const apiGuest = ({ operands, flags }: ParsedArguments): ShellTarget | undefined
   return id === undefined ? undefined : { kind: 'guest', id }
 }
 
-export const changes: readonly Rule[] = [
+export const changes: readonly CommandRule[] = [
   ...ofGuest('qm'),
   ...ofGuest('pct'),
   undoable(

@@ -4,7 +4,7 @@
  */
 import { rewriteDockerFormat } from '../languages/templates.ts'
 import { rootOnly } from '../read-only-rule.ts'
-import { argumentsOf, type ParsedArguments, type Rule } from '../rule.ts'
+import { argumentsOf, type CommandRule, type ParsedArguments } from '../rule.ts'
 
 /** Writes the format anew. `-f` is a filter for most commands, and the format for `inspect`. */
 const formatIn =
@@ -22,7 +22,7 @@ const formatIn =
 
 const withFormat = { rewrite: formatIn('--format') }
 
-const engine = (name: string): Rule[] => [
+const engine = (name: string): CommandRule[] => [
   rootOnly(
     `${name} ps`,
     '-aqlsn --all --quiet --latest --size --no-trunc -f:text --filter:text --format:text',
@@ -175,7 +175,7 @@ const engine = (name: string): Rule[] => [
   ),
 ]
 
-export const containers: readonly Rule[] = [
+export const containers: readonly CommandRule[] = [
   ...engine('docker'),
   ...engine('podman'),
   rootOnly('ctr containers ls', '-q', '', ['ctr containers ls'], ['ctr run x y']),

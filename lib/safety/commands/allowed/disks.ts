@@ -1,11 +1,11 @@
 import { holdsPersonal } from '../listable-files.ts'
 import { readOnly, rootOnly } from '../read-only-rule.ts'
-import type { Rule } from '../rule.ts'
+import type { CommandRule } from '../rule.ts'
 
 const DU =
   '-abcDhHklLmPsSx0 -d:number -t:size -B:size --all --apparent-size --bytes --total --human-readable --si --summarize --one-file-system --separate-dirs --max-depth:number --threshold:size --block-size:size --time?:word --time-style:columns --exclude:text --inodes'
 
-export const disks: readonly Rule[] = [
+export const disks: readonly CommandRule[] = [
   // `-t` starts tests, and `-s -S -o --set` change settings. The others only print.
   rootOnly(
     'smartctl',

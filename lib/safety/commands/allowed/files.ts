@@ -4,14 +4,14 @@
  */
 import { holdsPersonal } from '../listable-files.ts'
 import { readOnly, rootOnly } from '../read-only-rule.ts'
-import type { ParsedArguments, Rule } from '../rule.ts'
+import type { CommandRule, ParsedArguments } from '../rule.ts'
 
 const LS =
   '-aAbBcCdfFgGhHiklLmnNopqQrRsStuUvxXZ1 -I:text -w:number -T:number --all --almost-all --human-readable --size --recursive --reverse --directory --inode --numeric-uid-gid --full-time --group-directories-first --si --classify?:word --file-type --literal --color?:word --sort:word --time:word --time-style:columns --format:word --block-size:size --dereference --no-group --author --escape --ignore:text --hide:text'
 
 const isDeep = (parsed: ParsedArguments) => parsed.has('-R') || parsed.has('--recursive')
 
-export const files: readonly Rule[] = [
+export const files: readonly CommandRule[] = [
   readOnly(
     'ls',
     LS,

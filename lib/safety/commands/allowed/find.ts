@@ -1,7 +1,7 @@
 /** `find` without `-exec`, `-delete`, `-fprint`, `-ok` and `-files0-from`. */
 import { holdsPersonal } from '../listable-files.ts'
 import { readOnly } from '../read-only-rule.ts'
-import type { ParsedArguments, Rule } from '../rule.ts'
+import type { CommandRule, ParsedArguments } from '../rule.ts'
 
 /** For the whole search, wherever they stand. */
 const OPTIONS =
@@ -74,7 +74,7 @@ const unwrap = (items: readonly Item[]): readonly Item[] => {
     : items
 }
 
-export const find: readonly Rule[] = [
+export const find: readonly CommandRule[] = [
   readOnly(
     'find',
     `${OPTIONS} ${TESTS} ${REST}`,

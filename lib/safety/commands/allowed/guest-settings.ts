@@ -4,7 +4,7 @@
  * harmless setting.
  */
 import { readOnly } from '../read-only-rule.ts'
-import { argumentsOf, type ParsedArguments, type Rule } from '../rule.ts'
+import { argumentsOf, type CommandRule, type ParsedArguments } from '../rule.ts'
 
 const SETTINGS = new Set(
   `agent balloon bios boot bootdisk cores cpu cpulimit cpuunits efidisk features hostname hostpci hotplug
@@ -29,7 +29,7 @@ const withPattern = ({ flags, operands: [text = '', ...files] }: ParsedArguments
   return pattern === undefined ? undefined : argumentsOf({ flags, operands: [pattern, ...files] })
 }
 
-export const guestSettings: readonly Rule[] = [
+export const guestSettings: readonly CommandRule[] = [
   readOnly(
     'cat',
     '',

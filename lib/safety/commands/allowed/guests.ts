@@ -1,12 +1,12 @@
 /** Guests: read-only commands of qm, pct and LXC, according to `help.json` of PVE 9.2.11. */
 import { pveReadOnly, readOnly, rootOnly } from '../read-only-rule.ts'
-import type { Rule } from '../rule.ts'
+import type { CommandRule } from '../rule.ts'
 
 /** Read-only commands of the guest agent. */
 const ASKS =
   /^(?:fsfreeze-status|get-fsinfo|get-host-name|get-memory-block-info|get-memory-blocks|get-osinfo|get-time|get-timezone|get-users|get-vcpus|info|network-get-interfaces|ping)$/
 
-export const guests: readonly Rule[] = [
+export const guests: readonly CommandRule[] = [
   pveReadOnly(
     'qm list',
     '--full',

@@ -1,7 +1,7 @@
 import { readOnly, rootOnly } from '../read-only-rule.ts'
-import type { Rule } from '../rule.ts'
+import type { CommandRule } from '../rule.ts'
 
-export const hardware: readonly Rule[] = [
+export const hardware: readonly CommandRule[] = [
   readOnly(
     'lscpu',
     '-aebcJpxy -e?:columns -p?:columns --all --json --extended?:columns --parse?:columns --online --offline',

@@ -3,7 +3,7 @@
  * network.
  */
 import { readOnly, rootOnly } from '../read-only-rule.ts'
-import type { Access, ParsedArguments, Rule } from '../rule.ts'
+import type { CommandRule, ParsedArguments, SandboxAccess } from '../rule.ts'
 
 /** `ip` accepts any abbreviation (`ip a s`), so only the usual ones are listed. */
 const IP_FORM =
@@ -25,9 +25,9 @@ const isIpLook = ({ operands: [object = '', verb, ...rest] }: ParsedArguments) =
 const endsPing = ({ flags }: ParsedArguments) => flags.some((f) => f.name === '-c')
 
 /** Listing firewall rules takes the same capability as changing them. */
-const FIREWALL: readonly Access[] = ['network', 'net_admin', 'net_raw']
+const FIREWALL: readonly SandboxAccess[] = ['network', 'net_admin', 'net_raw']
 
-export const network: readonly Rule[] = [
+export const network: readonly CommandRule[] = [
   readOnly(
     'ip',
     IP_FORM,

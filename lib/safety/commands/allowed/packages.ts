@@ -1,7 +1,7 @@
 import { readOnly } from '../read-only-rule.ts'
-import type { Rule } from '../rule.ts'
+import type { CommandRule } from '../rule.ts'
 
-export const packages: readonly Rule[] = [
+export const packages: readonly CommandRule[] = [
   readOnly(
     'dpkg',
     '-lLsSpCV --list --listfiles --status --search --print-architecture --audit --verify --get-selections',

@@ -1,6 +1,6 @@
 /** Processes, load and memory. Only commands that end by themselves. */
 import { readOnly, rootOnly } from '../read-only-rule.ts'
-import type { ParsedArguments, Rule } from '../rule.ts'
+import type { CommandRule, ParsedArguments } from '../rule.ts'
 
 /**
  * Options of `ps` without a dash. `e` is excluded, because it shows the environment of every
@@ -14,7 +14,7 @@ const withoutEnvironment = ({ operands }: ParsedArguments) =>
 /** `vmstat 1` runs forever, `vmstat 1 5` ends. */
 const ends = ({ operands }: ParsedArguments) => operands.length !== 1
 
-export const processes: readonly Rule[] = [
+export const processes: readonly CommandRule[] = [
   readOnly(
     'ps',
     '-AadeflFjHLTwyMNZc -e -o:pscolumns -O:pscolumns -p:pid -C:columns -u:columns -U:columns -t:word -g:columns -q:pid --sort:columns --no-headers --no-heading --headers --forest --ppid:pid --pid:pid --cols:number --width:number --format:pscolumns --user:columns --deselect',

@@ -3,9 +3,9 @@
  * 9.2.11.
  */
 import { PVE_FORMAT, pveReadOnly, readOnly, rootOnly } from '../read-only-rule.ts'
-import type { Rule } from '../rule.ts'
+import type { CommandRule } from '../rule.ts'
 
-export const proxmox: readonly Rule[] = [
+export const proxmox: readonly CommandRule[] = [
   rootOnly('pve8to9', '--full', '', ['pve8to9 --full'], ['pve8to9 --fix']),
   readOnly('pveversion', '-v --verbose', '', ['pveversion', 'pveversion -v'], ['pveversion -x']),
   pveReadOnly('pvecm status', '', '', ['pvecm status'], ['pvecm status 1', 'pvecm expected 1']),

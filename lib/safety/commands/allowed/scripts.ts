@@ -3,7 +3,7 @@ import { rewriteAwk } from '../languages/awk.ts'
 import { rewriteJq } from '../languages/jq.ts'
 import { rewriteSed } from '../languages/sed.ts'
 import { readOnly } from '../read-only-rule.ts'
-import { argumentsOf, type ParsedArguments, type Rule } from '../rule.ts'
+import { argumentsOf, type CommandRule, type ParsedArguments } from '../rule.ts'
 
 const valuesOf = ({ flags }: ParsedArguments, ...names: string[]): string[] =>
   flags.filter((f) => names.includes(f.name)).map((f) => f.value!)
@@ -19,7 +19,7 @@ const awkArguments = (parsed: ParsedArguments): string[] | undefined => {
 }
 
 /** `-v` sets a variable. `-f`, `-i`, `-l`, `-E`, `-o`, `-p` and `-W` read, run or write files. */
-const awk = (name: string): Rule =>
+const awk = (name: string): CommandRule =>
   readOnly(
     name,
     '-F:text -v:text',
@@ -67,7 +67,7 @@ const sedArguments = (parsed: ParsedArguments): string[] | undefined => {
 
 const SED = '-nErsu --quiet --silent --regexp-extended'
 
-export const scripts: readonly Rule[] = [
+export const scripts: readonly CommandRule[] = [
   ...['awk', 'gawk', 'mawk', 'nawk'].map(awk),
   readOnly(
     'sed',

@@ -1,6 +1,6 @@
 /** Services, the journal and the log of the kernel. */
 import { readOnly } from '../read-only-rule.ts'
-import type { Access, ParsedArguments, Rule } from '../rule.ts'
+import type { CommandRule, ParsedArguments, SandboxAccess } from '../rule.ts'
 
 const UNIT_FORM =
   '-l --full --no-pager --no-legend -q --quiet -a --all -n:number --lines:number -o:word --output:word --plain --no-ask-password --type:columns -t:columns --state:columns --failed --show-types --user-unit:word --with-dependencies --recursive -r --reverse --after --before --legend:bool --timestamp:word --value'
@@ -18,7 +18,7 @@ const namesProperties = ({ flags }: ParsedArguments) => {
 }
 
 /** `status` also shows the last lines of the journal. */
-const SERVICES: readonly Access[] = ['services', 'logs']
+const SERVICES: readonly SandboxAccess[] = ['services', 'logs']
 
 const ctl = (verb: string, operands: string, match: string[], notMatch: string[] = []) =>
   readOnly(`systemctl ${verb}`, UNIT_FORM, operands, match, notMatch, {
@@ -26,7 +26,7 @@ const ctl = (verb: string, operands: string, match: string[], notMatch: string[]
     anywhere: true,
   })
 
-export const services: readonly Rule[] = [
+export const services: readonly CommandRule[] = [
   readOnly(
     'systemctl',
     '--failed --no-pager --no-legend --all -a --plain -q -l --full --type:columns -t:columns --state:columns --version',

@@ -2,7 +2,7 @@
 import { isPlainPrintf } from '../languages/printf.ts'
 import { rewriteTmuxFormat } from '../languages/templates.ts'
 import { readOnly, rootOnly } from '../read-only-rule.ts'
-import { argumentsOf, type ParsedArguments, type Rule } from '../rule.ts'
+import { argumentsOf, type CommandRule, type ParsedArguments } from '../rule.ts'
 
 const tmuxFormat = ({ flags, operands }: ParsedArguments) => {
   const written = flags.map((f) => ({ name: f.name, value: rewriteTmuxFormat(f.value!) }))
@@ -12,14 +12,14 @@ const tmuxFormat = ({ flags, operands }: ParsedArguments) => {
 }
 
 /** Programs that run any code, except with this one flag. */
-const versions = (flag: string, names: string): Rule[] =>
+const versions = (flag: string, names: string): CommandRule[] =>
   names
     .split(' ')
     .map((name) =>
       readOnly(name, flag, '', [`${name} ${flag}`], [name, `${name} ${flag} x`], { needs: flag }),
     )
 
-export const shell: readonly Rule[] = [
+export const shell: readonly CommandRule[] = [
   ...['tmux ls', 'tmux list-sessions'].map((name) =>
     rootOnly(
       name,

@@ -1,6 +1,6 @@
 /** ZFS, LVM, Ceph and RAID: read-only commands, according to the manual pages of Debian 12. */
 import { readOnly, rootOnly } from '../read-only-rule.ts'
-import type { Rule } from '../rule.ts'
+import type { CommandRule } from '../rule.ts'
 
 /**
  * Shared flags of the LVM reports. `--config` and `--devicesfile` are excluded, because they change
@@ -14,7 +14,7 @@ const counted = (operands: readonly string[]) => {
   return figures.length !== 1 || operands.at(-1) !== figures[0]
 }
 
-export const storage: readonly Rule[] = [
+export const storage: readonly CommandRule[] = [
   // `-c` of status and iostat runs scripts; `-T` only prints a time.
   readOnly(
     'zpool status',

@@ -1,9 +1,9 @@
 /** Time, users, and other reports about a machine. */
 import { argumentType } from '../argument-types.ts'
 import { readOnly, rootOnly } from '../read-only-rule.ts'
-import type { Rule } from '../rule.ts'
+import type { CommandRule } from '../rule.ts'
 
-export const system: readonly Rule[] = [
+export const system: readonly CommandRule[] = [
   readOnly(
     'date',
     '-uRI -d:time -I?:word --utc --iso-8601?:word --rfc-3339:word --rfc-email --date:time',

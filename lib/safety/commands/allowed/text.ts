@@ -1,6 +1,6 @@
 /** Text filters without a language of their own. */
 import { readOnly } from '../read-only-rule.ts'
-import { argumentsOf, type ParsedArguments, type Rule } from '../rule.ts'
+import { argumentsOf, type CommandRule, type ParsedArguments } from '../rule.ts'
 
 const GREP =
   '-EFGPcHhiLlnoqsvwxyabTUzZ -A:number -B:number -C:number -m:number -e:pattern -# --extended-regexp --fixed-strings --perl-regexp --basic-regexp --count --ignore-case --invert-match --word-regexp --line-regexp --files-with-matches --files-without-match --line-number --only-matching --quiet --silent --no-messages --with-filename --no-filename --text --byte-offset --null --line-buffered --color?:word --colour?:word --max-count:number --after-context:number --before-context:number --context:number --regexp:pattern'
@@ -63,7 +63,7 @@ const grep = (name: string) => [
   ),
 ]
 
-export const text: readonly Rule[] = [
+export const text: readonly CommandRule[] = [
   ...grep('grep'),
   ...grep('egrep'),
   ...grep('fgrep'),

@@ -26,12 +26,12 @@ const MAX_EXPANSION = 64 * 1024
 const MAX_ARGUMENTS = 2048
 
 /** Where a command runs. */
-export type Place = 'node' | 'guest'
+export type CommandLocation = 'node' | 'guest'
 
 type Walk = {
   values: Map<string, string>
   depth: number
-  place: Place
+  place: CommandLocation
   /** All copies of a walk share this count. */
   expanded: { characters: number }
   shadow?: string | undefined
@@ -41,7 +41,7 @@ type Walk = {
 export const findForbidden = (
   text: string,
   parsed?: ParsedScript,
-  place: Place = 'node',
+  place: CommandLocation = 'node',
 ): string | undefined => {
   const walk: Walk = { values: new Map(), depth: 0, place, expanded: { characters: 0 } }
   try {
@@ -164,11 +164,11 @@ const checkArguments = (argv: readonly string[], walk: Walk): string | undefined
   return undefined
 }
 
-const harmAt = (place: Place, program: string, args: readonly string[]) =>
+const harmAt = (place: CommandLocation, program: string, args: readonly string[]) =>
   harmOf(program, args) ?? (place === 'node' ? harmToNetwork(program, args) : undefined)
 
 /** Wherever the inner command of a wrapper begins, whichever flags the wrapper has. */
-const harmBehind = (outer: Place, args: readonly string[]): string | undefined => {
+const harmBehind = (outer: CommandLocation, args: readonly string[]): string | undefined => {
   let place = outer
   for (const [i, word] of args.entries()) {
     const why = /^[\w./]/.test(word) ? harmAt(place, word, args.slice(i + 1)) : undefined

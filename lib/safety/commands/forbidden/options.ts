@@ -1,6 +1,6 @@
 /** Reads flags like getopt does: combined, with attached values, and abbreviated. */
 
-export type Options = {
+export type ParsedFlags = {
   /** Flags with their values: `-o` and `ro`, `--bind` and nothing. */
   flags: readonly { name: string; value: string }[]
   operands: readonly string[]
@@ -11,7 +11,7 @@ export type Options = {
 }
 
 /** `valued` names the flags that take a value: `-t --types`. */
-export const readOptions = (args: readonly string[], valued = ''): Options => {
+export const readOptions = (args: readonly string[], valued = ''): ParsedFlags => {
   const withValue = valued.split(' ')
   const flags: { name: string; value: string }[] = []
   const operands: string[] = []

@@ -4,13 +4,13 @@ import type { Config } from '../../../base/config/config.ts'
 import { dateTime } from '../../../base/format.ts'
 import type { ChainResult } from '../../../safety/audit/chain.ts'
 import type { DoctorOptions } from './doctor.ts'
-import { bad, type Finding, ok } from './finding.ts'
+import { bad, type DoctorFinding, ok } from './finding.ts'
 
 export const checkAuditLog = async (
   file: string,
   { timeZone }: Config,
   { verifyAuditLog }: DoctorOptions,
-): Promise<Finding> => {
+): Promise<DoctorFinding> => {
   const verdict = await verifyAuditLog(file)
   const deleted = verdict.forgotten
   const text = [

@@ -6,13 +6,13 @@ import { tokenUser } from '../../../base/token-id.ts'
 import { createPbs, tokenHeader } from '../../../cluster/pbs/client.ts'
 import { readAccess } from '../../../cluster/pbs/poll.ts'
 import { roleToRun } from '../../../cluster/pbs/rights.ts'
-import { bad, type Finding, ok, warn } from './finding.ts'
+import { bad, type DoctorFinding, ok, warn } from './finding.ts'
 
 /** Lists nothing inside a datastore, so that no disk spins up. */
 export const checkBackupServer = async (
   server: BackupServerConfig,
   clock: Clock,
-): Promise<Finding[]> => {
+): Promise<DoctorFinding[]> => {
   const name = `backup server ${server.name}`
   const { id } = server.token
   const pbs = createPbs(server, tokenHeader(server.token), clock)

@@ -5,7 +5,7 @@ import type { Config } from '../../../base/config/config.ts'
 import { configuredHosts } from '../../../safety/certificates/certificates.ts'
 import { factsOf, problemsOf } from '../../../safety/certificates/inspect.ts'
 import { type StoredCertificate, storedCertificate } from '../../../safety/certificates/stored.ts'
-import { bad, type Finding, ok, warn } from './finding.ts'
+import { bad, type DoctorFinding, ok, warn } from './finding.ts'
 import { checkUsedProxy, type ProxyFacts, readProxyFacts, warnOfUnusedProxy } from './proxy.ts'
 
 /** A certificate that is renewed in time never gets this old. */
@@ -13,7 +13,7 @@ const SOON_MS = days(14)
 /** Time to install a new authority on all devices. */
 const AUTHORITY_SOON_MS = days(90)
 
-export const checkCertificate = async (config: Config, now: number): Promise<Finding[]> => {
+export const checkCertificate = async (config: Config, now: number): Promise<DoctorFinding[]> => {
   const facts = await readProxyFacts(config)
   const proxy = checkUsedProxy(config.server.proxies, facts, now)
   const stored = storedCertificate(config)
@@ -29,7 +29,7 @@ export const checkCertificate = async (config: Config, now: number): Promise<Fin
   ]
 }
 
-const withoutHttps = ({ mode, server }: Config, facts: ProxyFacts): Finding => {
+const withoutHttps = ({ mode, server }: Config, facts: ProxyFacts): DoctorFinding => {
   const { host, url } = server
   const isLocal = /^(127\.|::1$|localhost$)/.test(host)
   if (url?.startsWith('https:')) return warnOfUnusedProxy(server, facts)
@@ -46,7 +46,7 @@ const certificate = (
   kind: StoredCertificate['kind'],
   { server }: Config,
   now: number,
-): Finding => {
+): DoctorFinding => {
   const { names, validTo, fingerprint } = factsOf(cert)
   const text = `The certificate for ${names.join(', ')} is valid until ${day(validTo)}.`
   // The server renews its own certificate at the start and adds new names.
@@ -60,7 +60,7 @@ const certificate = (
 }
 
 /** People compare the fingerprint before they trust the authority. */
-const authority = (cert: string, now: number): Finding => {
+const authority = (cert: string, now: number): DoctorFinding => {
   const { fingerprint, validTo } = factsOf(cert)
   const text = `Jarvis’ own authority, valid until ${day(validTo)}, has the SHA-256 fingerprint ${fingerprint}.`
   return validTo - now < AUTHORITY_SOON_MS

@@ -9,10 +9,10 @@ import { toAppError } from '../../../base/errors.ts'
 import { count, duration } from '../../../base/format.ts'
 import { DEFAULT_SITE } from '../../../base/sites.ts'
 import { optionsFor } from '../configured-nodes.ts'
-import { loginByToken, type Session, type SessionOptions } from '../first-connection.ts'
-import { checkToken, type Missing } from '../verify-token.ts'
+import { loginByToken, type SessionOptions, type SetupSession } from '../first-connection.ts'
+import { checkToken, type LackingPrivilege } from '../verify-token.ts'
 import { checkEnvironments } from './environments.ts'
-import { bad, checked, type Finding, ok, warn } from './finding.ts'
+import { bad, checked, type DoctorFinding, ok, warn } from './finding.ts'
 import { checkApiProbes } from './probes.ts'
 
 /**
@@ -22,7 +22,10 @@ const SKEW_WARN_S = 5
 const SKEW_BAD_S = 60
 
 /** All sites at once, so that a silent one delays no other. */
-export const checkClusters = async ({ clusters }: Config, clock: Clock): Promise<Finding[]> => {
+export const checkClusters = async (
+  { clusters }: Config,
+  clock: Clock,
+): Promise<DoctorFinding[]> => {
   const all = clusters.map(async (site) => {
     const forSite = (text: string) =>
       site.id ? text.replaceAll('jarvis setup', `$& --site ${site.id}`) : text
@@ -36,7 +39,7 @@ export const checkClusters = async ({ clusters }: Config, clock: Clock): Promise
   return (await Promise.all(all)).flat()
 }
 
-const checkCluster = async (cluster: ClusterConfig, clock: Clock): Promise<Finding[]> => {
+const checkCluster = async (cluster: ClusterConfig, clock: Clock): Promise<DoctorFinding[]> => {
   const audit = tokenFor(cluster, 'audit')
   if (!audit) return [bad('cluster', 'No token has the role audit.', 'jarvis setup')]
   const nodes = await Promise.all(
@@ -75,7 +78,7 @@ const checkCluster = async (cluster: ClusterConfig, clock: Clock): Promise<Findi
 const withSession = async <T>(
   options: SessionOptions,
   token: { id: string; secret: string },
-  work: (session: Session) => Promise<T>,
+  work: (session: SetupSession) => Promise<T>,
 ): Promise<T> => {
   const session = loginByToken(options, token)
   try {
@@ -90,7 +93,7 @@ const checkNode = (
   name: string,
   options: SessionOptions,
   audit: { id: string; secret: string },
-): Promise<Finding[]> =>
+): Promise<DoctorFinding[]> =>
   withSession(options, audit, async (session) => {
     const { version } = await session.call<{ version: string }>('GET', '/version')
     const certificate = options.trust.fingerprint
@@ -102,7 +105,7 @@ const checkNode = (
     ]
   })
 
-const checkClock = (name: string, clock: Clock, session: Session) =>
+const checkClock = (name: string, clock: Clock, session: SetupSession) =>
   checked(`${name} clock`, async () => {
     const sentAt = clock.now()
     const { time } = await session.call<{ time: number }>('GET', `/nodes/${name}/time`)
@@ -111,7 +114,7 @@ const checkClock = (name: string, clock: Clock, session: Session) =>
   }).then((findings) => findings.map(withoutPermissionError))
 
 /** Missing privileges are listed by the token check, with the command that grants them. */
-const withoutPermissionError = (finding: Finding): Finding =>
+const withoutPermissionError = (finding: DoctorFinding): DoctorFinding =>
   finding.refused
     ? warn(
         finding.name,
@@ -119,7 +122,7 @@ const withoutPermissionError = (finding: Finding): Finding =>
       )
     : finding
 
-const checkSkew = (name: string, seconds: number): Finding => {
+const checkSkew = (name: string, seconds: number): DoctorFinding => {
   const difference = Math.abs(seconds)
   const text = `Its clock is ${difference < 1 ? 'in sync' : `${duration(difference)} ${seconds > 0 ? 'ahead' : 'behind'}`}.`
   const mend = `Run on ${name} and on this machine: timedatectl set-ntp true`
@@ -134,8 +137,8 @@ const checkSkew = (name: string, seconds: number): Finding => {
 const checkRights = async (
   cluster: ClusterConfig,
   reachable: SessionOptions,
-): Promise<Finding[]> => {
-  const findings: Finding[] = []
+): Promise<DoctorFinding[]> => {
+  const findings: DoctorFinding[] = []
   for (const token of cluster.tokens) {
     const name = `token ${token.id}`
     const rows = await checked(name, async () => {
@@ -158,7 +161,7 @@ const checkRights = async (
 }
 
 /** One finding for all of them: a token that was made for consoles lacks seven. */
-const cannotEdit = (name: string, missing: Missing[]): Finding[] => {
+const cannotEdit = (name: string, missing: LackingPrivilege[]): DoctorFinding[] => {
   const privileges = missing.map(({ privilege }) => privilege).join(', ')
   const text = `Lacks ${privileges} on some or all paths: edits of guests that need them work only over SSH.`
   return missing.slice(0, 1).map(({ mend }) => warn(name, text, mend))
@@ -167,7 +170,7 @@ const cannotEdit = (name: string, missing: Missing[]): Finding[] => {
 const checkState = async (
   reachable: SessionOptions,
   audit: { id: string; secret: string },
-): Promise<Finding[]> =>
+): Promise<DoctorFinding[]> =>
   withSession(reachable, audit, async (session) =>
     [
       ...(await checked('quorum', () => quorum(session))),
@@ -177,7 +180,7 @@ const checkState = async (
 
 type StatusRow = { type: string; quorate?: number; nodes?: number; online?: number; name: string }
 
-const quorum = async (session: Session): Promise<Finding[]> => {
+const quorum = async (session: SetupSession): Promise<DoctorFinding[]> => {
   const rows = await session.call<StatusRow[]>('GET', '/cluster/status')
   const off = rows.filter((r) => r.type === 'node' && Number(r.online) === 0).map((r) => r.name)
   const warnings = off.map((name) => warn('quorum', `Node ${name} is offline.`))
@@ -196,7 +199,7 @@ const quorum = async (session: Session): Promise<Finding[]> => {
       ]
 }
 
-const storages = async (session: Session): Promise<Finding> => {
+const storages = async (session: SetupSession): Promise<DoctorFinding> => {
   const rows = await session.call<{ storage: string }[]>('GET', '/storage')
   return rows.length > 0
     ? ok('storages', `${count(rows.length, 'storage')} can be read.`)

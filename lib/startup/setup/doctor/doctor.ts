@@ -11,7 +11,7 @@ import type { ChainResult } from '../../../safety/audit/chain.ts'
 import { checkBackupServer } from './backup-servers.ts'
 import { checkCertificate } from './certificate.ts'
 import { checkClusters } from './cluster.ts'
-import { bad, checked, type Finding, ok, warn } from './finding.ts'
+import { bad, checked, type DoctorFinding, ok, warn } from './finding.ts'
 import { checkDatabase, checkFolder, checkPort, checkRuntime, checkTimeZone } from './machine.ts'
 import { checkPublicUrl } from './public-url.ts'
 import { checkSafety, type SafetyStatus, type ServerSeen } from './safety.ts'
@@ -39,7 +39,7 @@ export type DoctorOptions = {
   /** The settings call each automation level by this title. */
   levels: Readonly<Record<number, { title: string }>>
   /** Mistakes in environment files and runbooks, and names that refer to nothing. */
-  files?: (config: Config) => Promise<Finding[]>
+  files?: (config: Config) => Promise<DoctorFinding[]>
   /** The newest schema version that this program knows. */
   newest: number
   /** Verifies the audit log of a database file; see `AuditLog.verify`. */
@@ -49,7 +49,7 @@ export type DoctorOptions = {
 }
 
 /** Returns all findings, in the order in which to fix them. */
-export const runChecks = async (options: DoctorOptions): Promise<Finding[]> => {
+export const runChecks = async (options: DoctorOptions): Promise<DoctorFinding[]> => {
   const runtime = await checked('runtime', () => checkRuntime(options.runtime))
   const { config, error: appError } = await tryConfig(options.config)
   if (!config) {
@@ -93,7 +93,7 @@ const tryConfig = async (
   }
 }
 
-const configuration = ({ mode, file }: Config): Finding =>
+const configuration = ({ mode, file }: Config): DoctorFinding =>
   mode === 'real'
     ? ok('configuration', `${file ?? 'The configuration'} is valid.`)
     : warn(

@@ -6,9 +6,9 @@ import { allowDownloads, DOWNLOAD_PRIVILEGE } from '../../../cluster/proxmox/gra
 import { path } from '../../../cluster/proxmox/path.ts'
 import { holds } from '../../../cluster/proxmox/rights.ts'
 import { contentRows, storageRows } from '../../../cluster/proxmox/storage.ts'
-import { loginByToken, type Session, type SessionOptions } from '../first-connection.ts'
+import { loginByToken, type SessionOptions, type SetupSession } from '../first-connection.ts'
 import { flagsOf } from '../verify-token.ts'
-import { type Finding, ok, warn } from './finding.ts'
+import { type DoctorFinding, ok, warn } from './finding.ts'
 
 const NAME = 'environments'
 const ADD = 'jarvis setup --add environments'
@@ -18,7 +18,7 @@ const DOWNLOAD =
 export const checkEnvironments = async (
   cluster: ClusterConfig,
   reachable: SessionOptions,
-): Promise<Finding> => {
+): Promise<DoctorFinding> => {
   const token = tokenFor(cluster, 'environments')
   if (!token) return ok(NAME, `Not set up. To let Jarvis create containers: ${ADD}`)
   const session = loginByToken(reachable, token)
@@ -53,7 +53,7 @@ export const checkEnvironments = async (
   }
 }
 
-const readNode = async (session: Session, name: string) => {
+const readNode = async (session: SetupSession, name: string) => {
   const storages = storageRows(await session.call('GET', path`/nodes/${name}/storage`))
   const holding = (content: string) =>
     storages.filter((s) => s.active && s.content.includes(content)).map((s) => s.storage)

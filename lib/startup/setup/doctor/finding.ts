@@ -1,7 +1,7 @@
 /** Result of a check. */
 import { toAppError } from '../../../base/errors.ts'
 
-export type Finding = {
+export type DoctorFinding = {
   name: string
   /** Set if there are several sites: the id of the one that was checked. */
   site?: string
@@ -16,14 +16,14 @@ export type Finding = {
   isPrivate?: true
 }
 
-export const ok = (name: string, text: string): Finding => ({ name, state: 'ok', text })
-export const warn = (name: string, text: string, mend?: string): Finding => ({
+export const ok = (name: string, text: string): DoctorFinding => ({ name, state: 'ok', text })
+export const warn = (name: string, text: string, mend?: string): DoctorFinding => ({
   name,
   state: 'warn',
   text,
   mend,
 })
-export const bad = (name: string, text: string, mend?: string): Finding => ({
+export const bad = (name: string, text: string, mend?: string): DoctorFinding => ({
   name,
   state: 'bad',
   text,
@@ -33,8 +33,8 @@ export const bad = (name: string, text: string, mend?: string): Finding => ({
 /** Runs a check and turns a thrown error into a finding, so that the other checks still run. */
 export const checked = async (
   name: string,
-  check: () => Finding | Finding[] | Promise<Finding | Finding[]>,
-): Promise<Finding[]> => {
+  check: () => DoctorFinding | DoctorFinding[] | Promise<DoctorFinding | DoctorFinding[]>,
+): Promise<DoctorFinding[]> => {
   try {
     return [await check()].flat()
   } catch (thrown) {

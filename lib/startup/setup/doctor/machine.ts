@@ -11,7 +11,7 @@ import { schemaVersion } from '../../../base/db/migrate.ts'
 import { age, bytes } from '../../../base/format.ts'
 import { checkAuditLog } from './audit.ts'
 import type { DoctorOptions } from './doctor.ts'
-import { bad, checked, type Finding, ok, warn } from './finding.ts'
+import { bad, checked, type DoctorFinding, ok, warn } from './finding.ts'
 import { checkTasks } from './self-care.ts'
 
 const MIN_NODE_VERSION = 20
@@ -19,7 +19,7 @@ const FREE_WARN_BYTES = 1024 ** 3
 const FREE_BAD_BYTES = 100 * 1024 ** 2
 const BACKUP_OLD_DAYS = 30
 
-export const checkRuntime = ({ name, version }: DoctorOptions['runtime']): Finding => {
+export const checkRuntime = ({ name, version }: DoctorOptions['runtime']): DoctorFinding => {
   const major = Number(/\d+/.exec(version)?.[0])
   if (name === 'node' && major < MIN_NODE_VERSION)
     return bad(
@@ -34,7 +34,7 @@ export const checkRuntime = ({ name, version }: DoctorOptions['runtime']): Findi
 export const checkFolder = async (
   { data }: Config,
   server: { pid: number } | undefined,
-): Promise<Finding[]> => {
+): Promise<DoctorFinding[]> => {
   if (!existsSync(data)) return missingFolder(data)
   try {
     accessSync(data, constants.R_OK | constants.W_OK | constants.X_OK)
@@ -53,7 +53,7 @@ export const checkFolder = async (
 }
 
 /** The data folder does not exist yet; only checks that it can be created. */
-const missingFolder = (data: string): Finding[] => {
+const missingFolder = (data: string): DoctorFinding[] => {
   const parent = nearestFolder(data)
   try {
     accessSync(parent, constants.W_OK | constants.X_OK)
@@ -76,14 +76,14 @@ const nearestFolder = (path: string): string => {
   return parent
 }
 
-const folderRights = (data: string): Finding => {
+const folderRights = (data: string): DoctorFinding => {
   const othersMode = statSync(data).mode & 0o077
   return othersMode
     ? warn('data folder', `Other users can read ${data}.`, `chmod 700 ${data}`)
     : ok('data folder', `Only Jarvis can read ${data}.`)
 }
 
-const freeSpace = (data: string): Finding => {
+const freeSpace = (data: string): DoctorFinding => {
   const { bavail, bsize } = statfsSync(data)
   const free = bavail * bsize
   const text = `${bytes(free)} free on the disk of ${data}.`
@@ -92,7 +92,10 @@ const freeSpace = (data: string): Finding => {
   return free < FREE_WARN_BYTES ? warn('disk', text, 'Free some space.') : ok('disk', text)
 }
 
-const checkServer = async (data: string, server: { pid: number } | undefined): Promise<Finding> => {
+const checkServer = async (
+  data: string,
+  server: { pid: number } | undefined,
+): Promise<DoctorFinding> => {
   if (server) return ok('server', `The server is running as process ${server.pid}.`)
   const holder = await holderOf(data)
   return holder
@@ -101,7 +104,10 @@ const checkServer = async (data: string, server: { pid: number } | undefined): P
 }
 
 /** Checks the integrity, schema version, audit log and last backup of the database. */
-export const checkDatabase = async (config: Config, options: DoctorOptions): Promise<Finding[]> => {
+export const checkDatabase = async (
+  config: Config,
+  options: DoctorOptions,
+): Promise<DoctorFinding[]> => {
   const file = join(config.data, 'jarvis.db')
   if (!existsSync(file))
     return [ok('database', 'There is no database yet; the first start creates it.')]
@@ -116,7 +122,7 @@ export const checkDatabase = async (config: Config, options: DoctorOptions): Pro
   ]
 }
 
-const integrity = async (file: string, newest: number): Promise<Finding> => {
+const integrity = async (file: string, newest: number): Promise<DoctorFinding> => {
   const db = await openDb(file)
   try {
     const verdict = db.first<{ quick_check: string }>('pragma quick_check')?.quick_check
@@ -150,7 +156,7 @@ const isOld = async (file: string, newest: number): Promise<boolean> => {
   }
 }
 
-const lastBackup = async (file: string, options: DoctorOptions): Promise<Finding> => {
+const lastBackup = async (file: string, options: DoctorOptions): Promise<DoctorFinding> => {
   const at = await options.lastBackup(file)
   const mend = 'jarvis backup FILE'
   if (at === undefined) return warn('backup', 'The database was never backed up.', mend)
@@ -163,7 +169,7 @@ const lastBackup = async (file: string, options: DoctorOptions): Promise<Finding
 export const checkPort = async (
   { server: { host, port } }: Config,
   server: { pid: number } | undefined,
-): Promise<Finding> => {
+): Promise<DoctorFinding> => {
   if (server) return ok('port', `The server is running and has its port (process ${server.pid}).`)
   const code = await tryPort(host, port)
   if (!code) return ok('port', `Port ${port} is free.`)
@@ -187,7 +193,7 @@ const tryPort = (host: string, port: number) =>
     probe.listen(port, host, () => probe.close(() => done(undefined)))
   })
 
-export const checkTimeZone = ({ timeZone }: Config): Finding =>
+export const checkTimeZone = ({ timeZone }: Config): DoctorFinding =>
   timeZone === 'UTC'
     ? warn(
         'time zone',

@@ -10,7 +10,7 @@ import { sensorProbe } from '../../../cluster/probes/parse-sensors.ts'
 import { sharedCommands } from '../../../cluster/probes/topics.ts'
 import { createProxmox } from '../../../cluster/proxmox/client.ts'
 import { ownProbes } from '../../../incidents/problems/registry.ts'
-import { type Finding, ok, warn } from './finding.ts'
+import { type DoctorFinding, ok, warn } from './finding.ts'
 
 type Reads = [topic: string, read: () => Promise<unknown>][]
 
@@ -21,7 +21,7 @@ export const checkCommandProbes = (
   ssh: SshAccess,
   host: string,
   { isNode, hasContainers }: { isNode: boolean; hasContainers: boolean },
-): Promise<Finding[]> => {
+): Promise<DoctorFinding[]> => {
   const probes = [
     ...(isNode ? [...sharedCommands, ...ownProbes] : []),
     ...(isNode ? [{ name: 'temperatures', ...sensorProbe({ drives: false }) }] : []),
@@ -42,7 +42,7 @@ export const checkApiProbes = async (
   cluster: ClusterConfig,
   nodes: string[],
   clock: Clock,
-): Promise<Finding[]> => {
+): Promise<DoctorFinding[]> => {
   const { health, close } = createProxmox({
     nodes: cluster.nodes.filter(({ name }) => nodes.includes(name)),
     ca: cluster.ca,
@@ -64,8 +64,8 @@ export const checkApiProbes = async (
 }
 
 /** One after the other, so that the node stays free for the running server. */
-const checkAll = async (name: string, how: string, reads: Reads): Promise<Finding[]> => {
-  const failed: Finding[] = []
+const checkAll = async (name: string, how: string, reads: Reads): Promise<DoctorFinding[]> => {
+  const failed: DoctorFinding[] = []
   for (const [topic, read] of reads) {
     const error = await read().then(() => undefined, toAppError)
     if (!error) continue

@@ -12,7 +12,7 @@ import {
   readAcceptedHosts,
   readLastProxy,
 } from '../../../safety/accounts/accepted-hosts.ts'
-import { type Finding, ok, warn } from './finding.ts'
+import { type DoctorFinding, ok, warn } from './finding.ts'
 
 export type ProxyFacts = { accepted: string[]; last?: LastProxy | undefined }
 
@@ -37,7 +37,7 @@ export const checkUsedProxy = (
   configured: string[],
   { accepted, last }: ProxyFacts,
   now: number,
-): Finding | undefined => {
+): DoctorFinding | undefined => {
   if (!last || now - last.at > IN_USE_MS) return undefined
   return proxyList([...configured, ...accepted])(last.address)
     ? ok('https', `The proxy at ${last.address} offers it, and session cookies are marked Secure.`)
@@ -52,7 +52,7 @@ export const checkUsedProxy = (
 export const warnOfUnusedProxy = (
   { url, proxies }: Config['server'],
   { accepted }: ProxyFacts,
-): Finding =>
+): DoctorFinding =>
   proxies.length + accepted.length === 0
     ? warn(
         'https',

@@ -1,8 +1,8 @@
 /** Checks `server.url` for a path. A proxy that strips it serves the API, so it is no reason not to start. */
 import type { Config } from '../../../base/config/config.ts'
-import { type Finding, warn } from './finding.ts'
+import { type DoctorFinding, warn } from './finding.ts'
 
-export const checkPublicUrl = ({ url }: Pick<Config['server'], 'url'>): Finding[] => {
+export const checkPublicUrl = ({ url }: Pick<Config['server'], 'url'>): DoctorFinding[] => {
   const path = url ? new URL(url).pathname : '/'
   if (/^\/+$/.test(path)) return []
   return [

@@ -9,7 +9,7 @@ import { bytes } from '../../../base/format.ts'
 import { withoutSecrets } from '../../../base/mask/mask.ts'
 import { createChannelStore } from '../../../incidents/alerts/channel-store.ts'
 import { createSecretFile } from '../../../safety/secrets/secret-file.ts'
-import type { Finding } from './finding.ts'
+import type { DoctorFinding } from './finding.ts'
 
 type Hidden = { secrets: string[]; names: string[] }
 
@@ -96,7 +96,7 @@ const hiddenIn = async (config: Config): Promise<Hidden> => {
 }
 
 /** Mistakes quote the file, and its secrets are unknown while it is invalid: only their lines remain. */
-const onlyLines = (finding: Finding): Finding => {
+const onlyLines = (finding: DoctorFinding): DoctorFinding => {
   const lines = finding.text.match(/(?<=^\s*line )\d+/gm)?.join(', ')
   const text = lines ? `It has errors in line ${lines}.` : 'It is missing or cannot be used.'
   return { name: finding.name, state: finding.state, text }
@@ -108,9 +108,9 @@ const withoutStrangers = (text: string): string =>
 
 /** `config`: undefined if it is invalid. `print` lays the findings out. */
 export const reportOf = async (
-  findings: readonly Finding[],
+  findings: readonly DoctorFinding[],
   config: Config | undefined,
-  { version, print }: { version: string; print(findings: Finding[]): string },
+  { version, print }: { version: string; print(findings: DoctorFinding[]): string },
 ): Promise<string> => {
   const redact = createRedaction(config ? await hiddenIn(config) : { secrets: [], names: [] })
   const redacted = findings.map((finding) => {

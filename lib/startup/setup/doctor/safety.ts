@@ -2,7 +2,7 @@
 
 import type { Config } from '../../../base/config/config.ts'
 import type { DoctorOptions } from './doctor.ts'
-import { bad, type Finding, ok, warn } from './finding.ts'
+import { bad, type DoctorFinding, ok, warn } from './finding.ts'
 
 /** What machines may do, from the running server or its database. */
 export type SafetyStatus = { level: number; set: number; breaker: string | null }
@@ -17,7 +17,7 @@ export const checkSafety = async (
   config: Config,
   server: { safety?: ServerSeen | undefined } | undefined,
   { safety: policy, levels }: Pick<DoctorOptions, 'safety' | 'levels'>,
-): Promise<Finding[]> => {
+): Promise<DoctorFinding[]> => {
   const status = server?.safety ?? (await policy(config))
   return [
     ...(status ? [checkLevel(status, levels), checkBreaker(status)] : []),
@@ -27,12 +27,15 @@ export const checkSafety = async (
   ]
 }
 
-const checkLevel = ({ level, set }: SafetyStatus, levels: DoctorOptions['levels']): Finding => {
+const checkLevel = (
+  { level, set }: SafetyStatus,
+  levels: DoctorOptions['levels'],
+): DoctorFinding => {
   const text = `Automation is at level ${level} (${levels[level]!.title})`
   return ok('level', level === set ? `${text}.` : `${text}; ${set} is set.`)
 }
 
-const checkBreaker = ({ breaker }: SafetyStatus): Finding =>
+const checkBreaker = ({ breaker }: SafetyStatus): DoctorFinding =>
   breaker === null
     ? ok('breaker', 'Closed: automation may act.')
     : warn(
@@ -41,7 +44,7 @@ const checkBreaker = ({ breaker }: SafetyStatus): Finding =>
         'In the browser: Settings, Automation, Reset',
       )
 
-const checkProtection = ({ protectionKnown }: ServerSeen): Finding =>
+const checkProtection = ({ protectionKnown }: ServerSeen): DoctorFinding =>
   protectionKnown
     ? ok('protection', 'The dependencies between nodes, storages and guests are known.')
     : bad(
@@ -50,7 +53,7 @@ const checkProtection = ({ protectionKnown }: ServerSeen): Finding =>
         'The cluster must be reachable: see its findings.',
       )
 
-const checkOwnGuest = (config: Config, safety: ServerSeen | undefined): Finding => {
+const checkOwnGuest = (config: Config, safety: ServerSeen | undefined): DoctorFinding => {
   const configured = safety?.self.told ?? config.safety.runsIn
   const found = safety?.self.found
   if (configured && found && configured !== found)

@@ -5,9 +5,9 @@ import type { Config } from '../../../base/config/config.ts'
 import { inCopy } from '../../../base/db/attachments.ts'
 import { channelsWithoutSecret } from '../../../incidents/alerts/missing-secrets.ts'
 import { storedNames } from '../../../safety/secrets/secrets.ts'
-import { bad, type Finding, ok, warn } from './finding.ts'
+import { bad, type DoctorFinding, ok, warn } from './finding.ts'
 
-export const checkSecrets = async ({ data, secrets }: Config): Promise<Finding[]> => {
+export const checkSecrets = async ({ data, secrets }: Config): Promise<DoctorFinding[]> => {
   const stored = storedNames(data)
   const has = (name: string) =>
     stored.includes(name) || secrets.given.some((given) => given.name === name)

@@ -5,13 +5,13 @@ import { NIGHTLY_BACKUP } from '../../../base/db/backup-nightly.ts'
 import type { Db } from '../../../base/db/db.ts'
 import { lastOf } from '../../../base/periodic/timer.ts'
 import { HEARTBEAT } from '../../../incidents/alerts/heartbeat.ts'
-import { bad, type Finding, warn } from './finding.ts'
+import { bad, type DoctorFinding, warn } from './finding.ts'
 
-export const checkTasks = (db: Db, { backups }: Config): Finding[] => {
+export const checkTasks = (db: Db, { backups }: Config): DoctorFinding[] => {
   const [backup = 'ok', heartbeat = 'ok'] = [NIGHTLY_BACKUP, HEARTBEAT].map(
     (task) => lastOf(db, task).lastResult,
   )
-  const findings: Finding[] = []
+  const findings: DoctorFinding[] = []
   if (backup !== 'ok' && backups.count > 0)
     findings.push(
       bad(

@@ -4,7 +4,7 @@ import { hostOf } from '../../../base/address.ts'
 import { tokenFor } from '../../../base/config/cluster.ts'
 import type { Config } from '../../../base/config/config.ts'
 import { serviceDomainOf } from '../../../workspaces/environments/services/host-names.ts'
-import { type Finding, warn } from './finding.ts'
+import { type DoctorFinding, warn } from './finding.ts'
 
 /** The widest domain that a cookie can have. Of the public suffixes, it knows only those like `co.uk`. */
 const siteOf = (host: string) =>
@@ -13,7 +13,7 @@ const siteOf = (host: string) =>
 export const checkServiceDomain = ({
   server,
   cluster,
-}: Pick<Config, 'server' | 'cluster'>): Finding[] => {
+}: Pick<Config, 'server' | 'cluster'>): DoctorFinding[] => {
   const hasServices = server.serviceDomain || (cluster && tokenFor(cluster, 'environments'))
   const site = siteOf(`service.${serviceDomainOf(server)}`)
   const shared = [...(server.url ? [new URL(server.url).host] : []), ...server.hosts]

@@ -11,13 +11,13 @@ import { missingFor, SANDBOX_CHECK } from '../../../cluster/ssh/check-sandbox.ts
 import type { HostKey, PinnedKey } from '../../../cluster/ssh/host-keys.ts'
 import { createIdentity } from '../../../cluster/ssh/identity.ts'
 import { createSsh, type Ssh } from '../../../cluster/ssh/ssh.ts'
-import { bad, checked, type Finding, ok, warn } from './finding.ts'
+import { bad, checked, type DoctorFinding, ok, warn } from './finding.ts'
 import { checkCommandProbes } from './probes.ts'
 
 const NEEDS_SSH =
   'Jarvis needs SSH to find out why a service is down, for most repairs, and for updates, temperatures and terminals.'
 
-export const checkSsh = async (config: Config, clock: Clock): Promise<Finding[]> => {
+export const checkSsh = async (config: Config, clock: Clock): Promise<DoctorFinding[]> => {
   const { hosts, identity } = config.ssh
   if (hosts.length === 0) return []
   if (!identity.keyFile && !identity.agent)
@@ -38,7 +38,11 @@ export const checkSsh = async (config: Config, clock: Clock): Promise<Finding[]>
   })
 }
 
-const checkHost = async (name: string, ssh: Ssh, config: Config): Promise<Finding | Finding[]> => {
+const checkHost = async (
+  name: string,
+  ssh: Ssh,
+  config: Config,
+): Promise<DoctorFinding | DoctorFinding[]> => {
   try {
     const { code, stderr } = await ssh.exec(name, ['true'])
     const roles = {
@@ -61,7 +65,7 @@ const checkHost = async (name: string, ssh: Ssh, config: Config): Promise<Findin
   }
 }
 
-const checkSandbox = async (name: string, ssh: Ssh): Promise<Finding> => {
+const checkSandbox = async (name: string, ssh: Ssh): Promise<DoctorFinding> => {
   const login = `Login as ${ssh.host(name).user} works`
   const missing = missingFor(await ssh.exec(name, SANDBOX_CHECK))
   if (!missing) return ok(`${name} ssh`, `${login}. Read-only commands run isolated.`)

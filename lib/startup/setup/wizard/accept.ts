@@ -4,12 +4,12 @@ import { existsSync } from 'node:fs'
 import { AppError, messageOf, toAppError } from '../../../base/errors.ts'
 import { isTimeZone } from '../../../base/format.ts'
 import { applyPlan, type RoleToken, undoSteps } from '../apply-plan.ts'
-import { loginByPassword, loginByToken, type Session } from '../first-connection.ts'
+import { loginByPassword, loginByToken, type SetupSession } from '../first-connection.ts'
 import { installKey } from '../install-key.ts'
 import { findNodes, usableNodes } from '../nodes.ts'
-import { plan, readExistingAccess, type Step } from '../plan.ts'
+import { plan, readExistingAccess, type SetupStep } from '../plan.ts'
 import { demandChangeable } from '../site-file.ts'
-import type { Missing } from '../verify-token.ts'
+import type { LackingPrivilege } from '../verify-token.ts'
 import { demandWritable } from '../write-config.ts'
 import { readExisting } from './proposal.ts'
 import type { NodeEdit, WizardState } from './state.ts'
@@ -26,11 +26,11 @@ export type Acceptance = {
   withSsh: boolean
   crashEvidence: boolean
   /** Gets the commands that were sent to Proxmox, for the audit log. */
-  onCommands(steps: Step[], isDone: boolean): void
+  onCommands(steps: SetupStep[], isDone: boolean): void
 }
 
 /** These parts do not work yet, although the cluster is connected. */
-export type Shortfalls = { nodes: string[]; ssh: string[]; missing: Missing[] }
+export type Shortfalls = { nodes: string[]; ssh: string[]; missing: LackingPrivilege[] }
 
 export const accept = async (state: WizardState, acceptance: Acceptance): Promise<Shortfalls> => {
   const { options } = state
@@ -51,7 +51,7 @@ export const accept = async (state: WizardState, acceptance: Acceptance): Promis
   }
 }
 
-const logIn = async (state: WizardState, { tokens, otp }: Acceptance): Promise<Session> => {
+const logIn = async (state: WizardState, { tokens, otp }: Acceptance): Promise<SetupSession> => {
   const reader = tokens?.find(({ roles }) => roles.includes('audit'))
   if (reader) return loginByToken(state.connection(), reader)
   const user = state.require('proposal').user!
@@ -76,7 +76,7 @@ const logIn = async (state: WizardState, { tokens, otp }: Acceptance): Promise<S
   }
 }
 
-const readCluster = async (state: WizardState, session: Session): Promise<void> => {
+const readCluster = async (state: WizardState, session: SetupSession): Promise<void> => {
   const { site, addresses, isFirst } = state.require('proposal')
   const cluster = await findNodes(
     session,
@@ -109,7 +109,7 @@ const readCluster = async (state: WizardState, session: Session): Promise<void> 
 }
 
 /** Without the node's zone, Jarvis uses that of its own machine. */
-const readTimeZone = async (session: Session, node: string): Promise<string | undefined> => {
+const readTimeZone = async (session: SetupSession, node: string): Promise<string | undefined> => {
   const time = await session
     .call<{ timezone?: string }>('GET', `/nodes/${node}/time`)
     .catch(() => undefined)
@@ -118,12 +118,12 @@ const readTimeZone = async (session: Session, node: string): Promise<string | un
 
 const connectWithNewTokens = async (
   state: WizardState,
-  session: Session,
+  session: SetupSession,
   acceptance: Acceptance,
 ): Promise<Shortfalls> => {
   const { roles, places, tokenName, isRenewal } = state.require('proposal')
   const steps = plan(await readExistingAccess(session), roles, places, tokenName)
-  const begun: Step[] = []
+  const begun: SetupStep[] = []
   markUnfinished(state.options, tokenName)
   let shortfalls: Shortfalls
   try {

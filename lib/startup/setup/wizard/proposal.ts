@@ -4,7 +4,7 @@ import type { SiteConfig } from '../../../base/config/cluster.ts'
 import type { Config } from '../../../base/config/config.ts'
 import type { TokenRole } from '../../../base/config/connections.ts'
 import { refIn, type SiteId } from '../../../base/sites.ts'
-import { nothingExists, plan, type Step, userOf, versionOf } from '../plan.ts'
+import { nothingExists, plan, type SetupStep, userOf, versionOf } from '../plan.ts'
 import { configOf } from '../site-file.ts'
 import {
   type HostKeyResult,
@@ -15,15 +15,21 @@ import {
   sharedIdentity,
   tryHostKey,
 } from '../ssh-key.ts'
-import type { AccessRequest, Login, Target, WizardOptions, WizardState } from './state.ts'
+import type {
+  AccessRequest,
+  ProxmoxLogin,
+  WizardOptions,
+  WizardSite,
+  WizardState,
+} from './state.ts'
 import { accessSteps } from './steps.ts'
 import { readUnfinished } from './unfinished.ts'
 
-export type Answers = AccessRequest & {
+export type WizardAnswers = AccessRequest & {
   address: string
-  site: Target | undefined
+  site: WizardSite | undefined
   /** Without a login, the owner makes the tokens. */
-  login: Login | undefined
+  login: ProxmoxLogin | undefined
   ssh: SshLogin
   keyFile: string | undefined
   /** These addresses, by node, replace those that the cluster reports. */
@@ -32,13 +38,13 @@ export type Answers = AccessRequest & {
   form: Record<string, string>
 }
 
-export type Proposal = Omit<Answers, 'login'> & {
+export type SetupProposal = Omit<WizardAnswers, 'login'> & {
   /** The id ties an acceptance to the plan that was on the screen. */
   id: string
   user: string | undefined
   tokenName: string
   /** These are the commands for a cluster that has nothing of Jarvis yet. */
-  steps: Step[]
+  steps: SetupStep[]
   key: SshKey
   hostKey: HostKeyResult
   canInstallKey: boolean
@@ -79,7 +85,7 @@ const chooseTokenName = (options: WizardOptions, site: SiteConfig | undefined): 
 
 export const propose = async (
   state: WizardState,
-  { login, ...answers }: Answers,
+  { login, ...answers }: WizardAnswers,
 ): Promise<void> => {
   const { options } = state
   const { address, roles, places, ssh, keyFile } = answers
@@ -96,7 +102,7 @@ export const propose = async (
   const tokenName = login ? chooseTokenName(options, site) : 'jarvis'
   // Port 443 belongs to a reverse proxy, whose own SSH server must not get the node's password.
   const isProxied = place.port === 443
-  const proposal: Proposal = {
+  const proposal: SetupProposal = {
     ...answers,
     id: randomBytes(8).toString('hex'),
     user: login?.user,

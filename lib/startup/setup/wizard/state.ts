@@ -1,21 +1,21 @@
 /** State of a running set-up wizard: confirmed values, and the login while it is needed. */
 
 import type { Clock } from '../../../base/clock.ts'
-import type { Environment } from '../../../base/config/config.ts'
+import type { ProcessVariables } from '../../../base/config/config.ts'
 import type { TokenRole } from '../../../base/config/connections.ts'
 import type { Db } from '../../../base/db/db.ts'
 import { AppError } from '../../../base/errors.ts'
 import { type Learned, learnCertificate } from '../../../cluster/proxmox/tls.ts'
-import { demandNode, type Lookup } from '../address.ts'
+import { demandNode, type HostResolver } from '../address.ts'
 import type { RoleToken } from '../apply-plan.ts'
 import type { SiteLabel } from '../config-text.ts'
-import type { Session, SessionOptions } from '../first-connection.ts'
+import type { SessionOptions, SetupSession } from '../first-connection.ts'
 import type { FoundCluster } from '../nodes.ts'
-import type { Step } from '../plan.ts'
+import type { SetupStep } from '../plan.ts'
 import type { Places } from '../rights.ts'
 import type { SshSetup } from '../ssh-key.ts'
-import type { Missing } from '../verify-token.ts'
-import type { Proposal } from './proposal.ts'
+import type { LackingPrivilege } from '../verify-token.ts'
+import type { SetupProposal } from './proposal.ts'
 
 /** Only `address` and `plan` have a screen. Scripts can still post each step by itself. */
 export const stages = [
@@ -28,17 +28,18 @@ export const stages = [
   'ssh',
   'write',
 ] as const
-export type Stage = (typeof stages)[number]
-export const isStage = (word: string): word is Stage => (stages as readonly string[]).includes(word)
+export type WizardStage = (typeof stages)[number]
+export const isStage = (word: string): word is WizardStage =>
+  (stages as readonly string[]).includes(word)
 
 /** The site that the wizard adds or renews. */
-export type Target = SiteLabel & { isNew: boolean }
+export type WizardSite = SiteLabel & { isNew: boolean }
 
 /** Values confirmed so far. */
 export type WizardValues = {
   /** Undefined: the site without an id, whether it exists or not. */
-  site?: Target | undefined
-  proposal?: Proposal
+  site?: WizardSite | undefined
+  proposal?: SetupProposal
   /** The password waits here until the plan is accepted or the session ends. No view gets it. */
   password?: string | undefined
   timeZone?: string | undefined
@@ -48,11 +49,11 @@ export type WizardValues = {
   trusted?: boolean
   roles?: TokenRole[]
   places?: Places
-  steps?: Step[]
+  steps?: SetupStep[]
   /** The user whose login can apply the plan; undefined = the commands are run by hand. */
   who?: string | undefined
   tokens?: RoleToken[]
-  missing?: Missing[]
+  missing?: LackingPrivilege[]
   cluster?: FoundCluster
   reviewed?: boolean
   /** Undefined = without SSH. */
@@ -61,7 +62,7 @@ export type WizardValues = {
   sshDone?: boolean
 }
 
-export type Login = { user: string; password: string; otp?: string | undefined }
+export type ProxmoxLogin = { user: string; password: string; otp?: string | undefined }
 export type AccessRequest = { roles: TokenRole[]; places: Places }
 export type NodeEdit = { address: string; aliases: string[]; mac: string }
 
@@ -71,10 +72,10 @@ export type WizardOptions = {
   file: string
   root: string
   /** For a file that leaves secrets to variables. */
-  env: Environment
+  env: ProcessVariables
   /** The port on which Jarvis serves, for the configuration. */
   port: number
-  lookup?: Lookup | undefined
+  lookup?: HostResolver | undefined
   /** Where the confirmed host keys are stored. */
   db: Db
 }
@@ -92,8 +93,8 @@ export type WizardState = {
   connection(): SessionOptions
   /** Reads the certificate at an address, after checking that the address is allowed. */
   readCertificate(address: string): Promise<Learned>
-  session(): Session | undefined
-  storeLogin(session: Session): void
+  session(): SetupSession | undefined
+  storeLogin(session: SetupSession): void
   forgetLogin(): void
   clear(): void
 }
@@ -101,7 +102,7 @@ export type WizardState = {
 export const createWizardState = (options: WizardOptions): WizardState => {
   const { clock } = options
   let values: WizardValues = {}
-  let session: Session | undefined
+  let session: SetupSession | undefined
   const require: WizardState['require'] = (key) => {
     const value = values[key]
     if (value) return value

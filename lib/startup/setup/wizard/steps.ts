@@ -33,12 +33,19 @@ import {
   sharedIdentity,
   testLogin,
 } from '../ssh-key.ts'
-import { checkToken, type Missing } from '../verify-token.ts'
+import { checkToken, type LackingPrivilege } from '../verify-token.ts'
 import { demandWritable, writeConfig } from '../write-config.ts'
-import type { AccessRequest, Login, NodeEdit, Target, WizardState, WizardValues } from './state.ts'
+import type {
+  AccessRequest,
+  NodeEdit,
+  ProxmoxLogin,
+  WizardSite,
+  WizardState,
+  WizardValues,
+} from './state.ts'
 
 /** Read for each step, because the file may change meanwhile. Throws if `site` cannot be written. */
-const configFor = (at: SiteFile, site: Target | undefined): Config | undefined => {
+const configFor = (at: SiteFile, site: WizardSite | undefined): Config | undefined => {
   if (site) demandChangeable(at.file)
   const config = site ? configOf(at) : configAround(at, undefined)
   if (!config || !site) return config
@@ -78,7 +85,7 @@ export const accessSteps = (state: WizardState) => {
     }
   }
   return {
-    async readCertificate(address: string, site?: Target) {
+    async readCertificate(address: string, site?: WizardSite) {
       const sites = configFor(state.options, site)?.clusters ?? []
       demandWritable(state.options.file)
       const certificate = await state.readCertificate(address)
@@ -99,7 +106,7 @@ export const accessSteps = (state: WizardState) => {
       state.update({ trusted: true })
       state.replace(verifiedNode())
     },
-    async logIn(login: Login, request: AccessRequest) {
+    async logIn(login: ProxmoxLogin, request: AccessRequest) {
       const opened = await loginByPassword(state.connection(), login)
       try {
         if (configIn(state)) {
@@ -124,15 +131,15 @@ export const accessSteps = (state: WizardState) => {
 }
 
 export const tokenSteps = (state: WizardState) => {
-  const checkAll = async (tokens: RoleToken[]): Promise<Missing[]> => {
-    const missing: Missing[] = []
+  const checkAll = async (tokens: RoleToken[]): Promise<LackingPrivilege[]> => {
+    const missing: LackingPrivilege[] = []
     const { places } = state.values()
     for (const token of tokens)
       missing.push(...(await checkToken(state.connection(), token, places)))
     return missing
   }
   /** New tokens discard everything that was found and checked with the old ones. */
-  const replaceTokens = (tokens: RoleToken[], missing?: Missing[]) => {
+  const replaceTokens = (tokens: RoleToken[], missing?: LackingPrivilege[]) => {
     const {
       missing: _,
       cluster: __,

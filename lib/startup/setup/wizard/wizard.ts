@@ -4,7 +4,7 @@
  */
 import type { SiteId } from '../../../base/sites.ts'
 import { type Acceptance, accept } from './accept.ts'
-import { type Answers, type Proposal, propose, readDefaults } from './proposal.ts'
+import { propose, readDefaults, type SetupProposal, type WizardAnswers } from './proposal.ts'
 import { createWizardState, type WizardOptions } from './state.ts'
 import { accessSteps, fileSteps, nodeSteps, sshSteps, tokenSteps } from './steps.ts'
 import { readUnfinished } from './unfinished.ts'
@@ -16,9 +16,9 @@ export const createWizard = (options: WizardOptions) => {
   const { storeHostKeys, ...ssh } = sshSteps(state)
   return {
     values: () => state.values(),
-    propose: (answers: Answers) => propose(state, answers),
+    propose: (answers: WizardAnswers) => propose(state, answers),
     /** A plan whose password was refused cannot be accepted. */
-    openProposal(): Proposal | undefined {
+    openProposal(): SetupProposal | undefined {
       const { proposal, password } = state.values()
       return proposal?.user && !password ? undefined : proposal
     },

@@ -1,15 +1,20 @@
 /** How Claude Code is started: arguments, environment and first messages. */
-import type { Grant } from '../access.ts'
+import type { ClaudeGrant } from '../access.ts'
 import { initializeMessage, promptMessage, readEvents, TESTED_VERSIONS } from '../protocol.ts'
 import type { Launch } from '../runner.ts'
 import { holderOf } from '../take-over.ts'
-import type { ClaudeTarget, Run } from '../types.ts'
+import type { ClaudeRun, ClaudeTarget } from '../types.ts'
 import type { Driver } from './driver.ts'
 
 /** Projects bring settings that could allow tools and run commands, so only those of the user count. */
 const SOURCES = ['--setting-sources', 'user']
 
-const launch = (run: Run, target: ClaudeTarget, { env, servers }: Grant, notes = ''): Launch => {
+const launch = (
+  run: ClaudeRun,
+  target: ClaudeTarget,
+  { env, servers }: ClaudeGrant,
+  notes = '',
+): Launch => {
   const { prompt, folder, inTerminal } = run.options
   const shared = ['claude', ...sessionArgs(run, target, notes)]
   return {
@@ -22,7 +27,7 @@ const launch = (run: Run, target: ClaudeTarget, { env, servers }: Grant, notes =
 }
 
 const sessionArgs = (
-  { session, options }: Run,
+  { session, options }: ClaudeRun,
   { settings }: ClaudeTarget,
   notes: string,
 ): string[] => {
@@ -48,7 +53,7 @@ const sessionArgs = (
   ]
 }
 
-const headlessArgs = ({ options }: Run): string[] => [
+const headlessArgs = ({ options }: ClaudeRun): string[] => [
   ...['-p', '--input-format', 'stream-json', '--output-format', 'stream-json'],
   ...['--verbose', '--permission-prompt-tool', 'stdio'],
   ...(options.isSubscription ? [] : ['--max-budget-usd', String(options.budgetUsd)]),

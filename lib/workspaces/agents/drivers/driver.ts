@@ -1,10 +1,10 @@
 /** What differs between agents. Runner, relay, limits and review are the same for all. */
 import { type AgentId, agentOf, unsupportedSettings, type WithAgent } from '../../../base/agents.ts'
 import { AppError } from '../../../base/errors.ts'
-import type { Grant } from '../access.ts'
+import type { ClaudeGrant } from '../access.ts'
 import type { ClaudeEvent } from '../protocol.ts'
 import type { Launch } from '../runner.ts'
-import type { ClaudeTarget, Run, RunOptions } from '../types.ts'
+import type { ClaudeRun, ClaudeTarget, RunOptions } from '../types.ts'
 import { claudeCode } from './claude-code.ts'
 import { openCode } from './opencode.ts'
 
@@ -12,7 +12,7 @@ export type Driver = {
   /** Other versions may work; pages show a warning for them. */
   testedVersions: readonly string[]
   /** `notes`: the CLAUDE.md of the repository. */
-  launch(run: Run, target: ClaudeTarget, grant: Grant, notes?: string): Launch
+  launch(run: ClaudeRun, target: ClaudeTarget, grant: ClaudeGrant, notes?: string): Launch
   /** Reads one line of output; an unknown one gives no events. Never throws. */
   readEvents(line: string): ClaudeEvent[]
   /** How it says that it is done: with the event `result`, or with exit code 0. */

@@ -1,6 +1,6 @@
 /** OpenCode, as `opencode run --format json`. It cannot ask there, so what is not allowed is denied. */
-import type { Grant } from '../access.ts'
-import { type Fields, fields, parseObject, text } from '../json-fields.ts'
+import type { ClaudeGrant } from '../access.ts'
+import { fields, type JsonFields, parseObject, text } from '../json-fields.ts'
 import { BUDGET_REFUSAL, type ClaudeEvent, type TurnOutcome } from '../protocol.ts'
 import type { ClaudeSettings, RunOptions } from '../types.ts'
 import type { Driver } from './driver.ts'
@@ -74,7 +74,7 @@ head -c ${Buffer.byteLength(input)} | JARVIS_AGENT="$JARVIS_RUN" "$@"; code=$?
 grep -lszxF "JARVIS_AGENT=$JARVIS_RUN" /proc/[0-9]*/environ | cut -d/ -f3 | xargs -r kill -KILL 2>/dev/null
 exit "\${stopped:-$code}"`
 
-const configOf = ({ model, mode }: RunOptions, settings: ClaudeSettings, { env }: Grant) => {
+const configOf = ({ model, mode }: RunOptions, settings: ClaudeSettings, { env }: ClaudeGrant) => {
   const relay = {
     baseURL: `${env.ANTHROPIC_BASE_URL}/v1`,
     apiKey: 'unused',
@@ -112,7 +112,7 @@ const permissionsOf = (mode: RunOptions['mode'], allowed: readonly string[]) => 
 }
 
 /** The id becomes an argument of the next run. */
-const readSession = ({ sessionID }: Fields): ClaudeEvent[] =>
+const readSession = ({ sessionID }: JsonFields): ClaudeEvent[] =>
   /^ses_\w{1,60}$/.test(text(sessionID)) ? [{ type: 'session', id: text(sessionID) }] : []
 
 const TOOL_NAMES = new Map(
@@ -125,7 +125,7 @@ const DENIED = /^(The user has specified a rule|Model tried to call unavailable 
 const REFUSAL = 'Refused: this run may not do that, and OpenCode cannot ask.'
 
 /** OpenCode reports a tool only when it has ended. */
-const readTool = (part: Fields): ClaudeEvent[] => {
+const readTool = (part: JsonFields): ClaudeEvent[] => {
   const { status, input, output, error } = fields(part.state)
   const id = text(part.callID)
   const name = TOOL_NAMES.get(text(part.tool)) ?? text(part.tool)
@@ -141,7 +141,7 @@ const readTurn = (reason: string): ClaudeEvent[] =>
     ? [{ type: 'turn', isLast: reason === 'stop' }]
     : [failure('failed', `The answer of the model broke off (${reason}).`)]
 
-const readError = ({ name, data }: Fields): ClaudeEvent => {
+const readError = ({ name, data }: JsonFields): ClaudeEvent => {
   const { message, statusCode } = fields(data)
   const said = text(message) || text(name)
   if (said.includes(BUDGET_REFUSAL)) return failure('budget', BUDGET_REFUSAL)

@@ -1,5 +1,5 @@
 /** Translates the settings of an environment into a container of Proxmox. */
-import type { Container } from '../../../cluster/proxmox/container.ts'
+import type { NewContainer } from '../../../cluster/proxmox/container.ts'
 import type { ResolvedEnvironment } from '../files/schema.ts'
 import { OWN_TAG, ownLine } from './ownership.ts'
 import type { Placement } from './placement.ts'
@@ -13,7 +13,7 @@ type Wanted = {
   keys: string[]
 }
 
-export const containerOf = ({ id, vmid, settings, placement, keys }: Wanted): Container => {
+export const containerOf = ({ id, vmid, settings, placement, keys }: Wanted): NewContainer => {
   const { name, description, platform, network } = settings
   return {
     vmid,

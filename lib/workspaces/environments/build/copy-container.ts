@@ -3,7 +3,7 @@
  * settings. That takes seconds, where a build takes minutes.
  */
 import type { Proxmox } from '../../../cluster/proxmox/client.ts'
-import type { Container } from '../../../cluster/proxmox/container.ts'
+import type { NewContainer } from '../../../cluster/proxmox/container.ts'
 import type { Clone } from '../../../cluster/proxmox/guests.ts'
 import type { Write, WriteOptions } from '../../../cluster/proxmox/types.ts'
 import type { ResolvedEnvironment } from '../files/schema.ts'
@@ -15,7 +15,7 @@ import type { BuildServices } from './services.ts'
 import type { Environment } from './store.ts'
 
 /** What is cloned. */
-export type Source = {
+export type CloneSource = {
   name: string
   vmid: number
   node: string
@@ -54,7 +54,7 @@ const hasSnapshotWithoutSecrets = ({ hasSnapshot, settings }: Environment): bool
 export const findSource = async (
   services: BuildServices,
   settings: ResolvedEnvironment,
-): Promise<Source | undefined> => {
+): Promise<CloneSource | undefined> => {
   if (whyNotCloned(settings)) return undefined
   const content = contentOf(settings)
   const alike = services.store
@@ -79,7 +79,7 @@ const readSource = async (
   { proxmox }: BuildServices,
   environment: Environment,
   { platform }: ResolvedEnvironment,
-): Promise<Source | undefined> => {
+): Promise<CloneSource | undefined> => {
   const { ref, config } = await findContainer({ proxmox }, environment)
   const { vmid, node } = ref
   // `disk`: it is being cloned.
@@ -100,8 +100,8 @@ const readSource = async (
 
 /** Proxmox refuses `storage` for a linked clone (recorded on 9.2.11). */
 export const cloneOf = (
-  { isTemplate, isLinked }: Source,
-  { vmid, hostname, description, pool, storage }: Container,
+  { isTemplate, isLinked }: CloneSource,
+  { vmid, hostname, description, pool, storage }: NewContainer,
 ): Clone => ({
   ...{ newid: vmid, name: hostname, description, pool },
   ...(!isLinked && { storage, full: true }),
@@ -110,8 +110,8 @@ export const cloneOf = (
 
 export const copyContainer = (
   { guests }: Pick<Proxmox, 'guests'>,
-  source: Source,
-  container: Container,
+  source: CloneSource,
+  container: NewContainer,
   options: WriteOptions,
 ): Promise<Write> =>
   guests.clone(

@@ -14,9 +14,9 @@ import type { BuildInput } from './steps.ts'
 type Step = JobStep<BuildInput>
 type Context = StepContext<BuildInput>
 
-export type Backup = { node: string; storage: string; volid: string }
+export type BackupVolume = { node: string; storage: string; volid: string }
 /** `backups`: those that the approval named for deletion. */
-export type DestroyInput = BuildInput & { backups?: readonly Backup[] }
+export type DestroyInput = BuildInput & { backups?: readonly BackupVolume[] }
 
 /** What the second step needs after a restart. */
 type Deletion = { ref: GuestRef; volumes: string[]; upid?: Upid | undefined }
@@ -132,8 +132,11 @@ const findRest = async (
   ]
 }
 
-const backupsStep = ({ proxmox: { nodes } }: BuildServices, backups: readonly Backup[]): Step => {
-  const exists = async ({ node, storage, volid }: Backup) => {
+const backupsStep = (
+  { proxmox: { nodes } }: BuildServices,
+  backups: readonly BackupVolume[],
+): Step => {
+  const exists = async ({ node, storage, volid }: BackupVolume) => {
     const rows = await nodes.storageContent(node, storage, 'backup', { role: 'operate' })
     return rows.some((row) => row.volid === volid)
   }

@@ -6,7 +6,7 @@ import { quote } from '../../../cluster/ssh/command.ts'
 import { WITHOUT_SETTINGS } from '../../plain-git.ts'
 import type { GuestShell } from './guest-script.ts'
 
-export type Use = {
+export type EnvironmentUse = {
   /** Terminals, runs of agents and connections to its services, in words. Empty: nobody is there. */
   now: string[]
   /** Folders with work that git has not pushed or committed. */
@@ -37,7 +37,7 @@ done`
 const MOST = 20
 
 /** Throws `unreachable` if the container does not answer. */
-export const findUse = async (shell: GuestShell, host: string): Promise<Use> => {
+export const findUse = async (shell: GuestShell, host: string): Promise<EnvironmentUse> => {
   const result = await shell.exec(host, ['sh', '-c', LOOK], { timeoutMs: 60_000 })
   if (result.lost || result.timedOut || result.code !== 0)
     throw new AppError('unreachable', 'The environment does not tell whether it is in use.')

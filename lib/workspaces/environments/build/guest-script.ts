@@ -146,7 +146,7 @@ const requireAnswer = ({ lost, timedOut, code, stderr }: ExecResult): void => {
     throw new AppError('failed', `The container does not run scripts: ${stderr.slice(0, 300)}`)
 }
 
-export type RunOptions = {
+export type GuestScriptOptions = {
   shell: GuestShell
   host: string
   clock: Clock
@@ -159,7 +159,10 @@ export type RunOptions = {
  * `unreachable` if the container does not answer for a minute, and `conflict` if it was restarted.
  * When `signal` ends because of a cancellation, call `cancelScript`.
  */
-export const runScript = async (script: GuestScript, options: RunOptions): Promise<number> => {
+export const runScript = async (
+  script: GuestScript,
+  options: GuestScriptOptions,
+): Promise<number> => {
   const { shell, host, clock, signal, onOutput } = options
   const { name, hash, text, answers, timeoutMs, user } = script
   const started = await shell.exec(

@@ -6,7 +6,7 @@ import type { Proxmox } from '../../../cluster/proxmox/client.ts'
 import { allowDownloads, DOWNLOAD_PRIVILEGE } from '../../../cluster/proxmox/grants.ts'
 import type { Permissions, StorageRow } from '../../../cluster/proxmox/types.ts'
 import type { ResolvedEnvironment } from '../files/schema.ts'
-import type { Source } from './copy-container.ts'
+import type { CloneSource } from './copy-container.ts'
 import { type Download, findOffer, newestOf } from './download-template.ts'
 
 export type Placement = {
@@ -19,7 +19,7 @@ export type Placement = {
   /** Where the token may create containers; undefined: everywhere. */
   pool?: string | undefined
   /** An environment whose clean state is copied; undefined: it is made from the template. */
-  source?: Source | undefined
+  source?: CloneSource | undefined
 }
 
 type Reader = Pick<Proxmox, 'get' | 'cluster' | 'nodes' | 'permissions' | 'tokenId'>

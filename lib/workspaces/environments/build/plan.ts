@@ -2,7 +2,7 @@
 
 import { AppError } from '../../../base/errors.ts'
 import { clean } from '../../../base/log.ts'
-import { type Container, containerParams } from '../../../cluster/proxmox/container.ts'
+import { containerParams, type NewContainer } from '../../../cluster/proxmox/container.ts'
 import type { ResolvedEnvironment } from '../files/schema.ts'
 import {
   changesAfterCreation,
@@ -102,7 +102,7 @@ export const planBuild = async (
   }
 }
 
-const creationCall = ({ node, source }: Placement, container: Container): string => {
+const creationCall = ({ node, source }: Placement, container: NewContainer): string => {
   if (!source) return `POST /nodes/${node}/lxc ${describe(containerParams(container))}`
   const { name: hostname, ...clone } = cloneOf(source, container)
   return `POST /nodes/${node}/lxc/${source.vmid}/clone ${describe({ hostname, ...clone })}`

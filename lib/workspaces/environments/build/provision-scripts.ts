@@ -4,7 +4,12 @@ import { agentOf } from '../../../base/agents.ts'
 import { minutes } from '../../../base/clock.ts'
 import { parseDuration } from '../../../base/input/values.ts'
 import { quote } from '../../../cluster/ssh/command.ts'
-import type { HelperScript, ProvisionedFile, ResolvedEnvironment, Script } from '../files/schema.ts'
+import type {
+  EnvironmentScript,
+  HelperScript,
+  ProvisionedFile,
+  ResolvedEnvironment,
+} from '../files/schema.ts'
 import { INSTALLER_PACKAGES, installerScript } from '../helper-scripts/installer.ts'
 import { hasClosedPorts, OPENING_SCRIPT, writeClosingScript } from '../services/closed-ports.ts'
 import type { GuestScript } from './guest-script.ts'
@@ -91,7 +96,7 @@ const step = (title: string, name: string, text: Text, timeoutMs = minutes(2)): 
   }),
 })
 
-const ownStep = (title: string, name: string, script: Script): ProvisionStep => {
+const ownStep = (title: string, name: string, script: EnvironmentScript): ProvisionStep => {
   const limit = parseDuration(script.timeout) ?? minutes(10)
   const { script: make } = step(title, name, (fill) => ownScript(script, fill), limit)
   return {
@@ -193,7 +198,7 @@ mv ${path}.new ${path}
 echo ${quote(`wrote ${file.path}`)}`
 }
 
-const ownScript = ({ run, creates, env }: Script, fill: FillSecrets): string => {
+const ownScript = ({ run, creates, env }: EnvironmentScript, fill: FillSecrets): string => {
   const settings = Object.entries(env).map(
     ([name, value]) => `export ${name}=${quote(fill(value))}`,
   )

@@ -1,5 +1,5 @@
 /** The table of environments. */
-import type { Db, Params } from '../../../base/db/db.ts'
+import type { Db, SqlParams } from '../../../base/db/db.ts'
 import type { ResolvedEnvironment } from '../files/schema.ts'
 
 export type Environment = {
@@ -94,7 +94,7 @@ const readList = (db: Db): readonly Environment[] => {
   return list
 }
 
-const write = (db: Db, sql: string, params: Params): { changes: number } => {
+const write = (db: Db, sql: string, params: SqlParams): { changes: number } => {
   lists.delete(db)
   // A surrounding transaction may still be rolled back, so what it has read is dropped as well.
   queueMicrotask(() => lists.delete(db))

@@ -7,15 +7,15 @@ import {
   scriptsAtStart,
 } from '../build/provision-scripts.ts'
 import { replacePorts } from '../services/closed-ports.ts'
-import { type Difference, differencesOf } from './differences.ts'
+import { differencesOf, type SettingDiff } from './differences.ts'
 import type { ResolvedEnvironment } from './schema.ts'
 
 export type Applying = {
   /** The settings afterwards. */
   settings: ResolvedEnvironment
-  changes: Difference[]
+  changes: SettingDiff[]
   /** What only a new build can change. */
-  needsRebuild: Difference[]
+  needsRebuild: SettingDiff[]
 }
 
 /** The lease has its own button, and a disk cannot shrink. */
@@ -43,7 +43,7 @@ export const planApplying = (present: ResolvedEnvironment, file: ResolvedEnviron
 export const compareWithFile = (
   present: ResolvedEnvironment,
   file: ResolvedEnvironment,
-): Difference[] => {
+): SettingDiff[] => {
   const { changes, needsRebuild } = planApplying(present, file)
   return [...changes, ...needsRebuild.map((one) => ({ ...one, needsRebuild: true }))]
 }

@@ -3,7 +3,7 @@ import { identityAt, isJoined } from './merge.ts'
 import type { EnvironmentSettings } from './schema.ts'
 
 /** Without `before` it was added, without `after` removed. */
-export type Difference = {
+export type SettingDiff = {
   /** `platform.memory`, `provision.scripts.checkout.run` */
   setting: string
   before?: string | undefined
@@ -13,14 +13,14 @@ export type Difference = {
 }
 
 /** The file is as it was, and only the rules in the container do not fit it. */
-export const isOnlyPorts = (differences: readonly Difference[]): boolean =>
+export const isOnlyPorts = (differences: readonly SettingDiff[]): boolean =>
   differences.length > 0 && differences.every(({ setting }) => setting.startsWith('closed_ports.'))
 
 /** In the order of the settings. Names and parents of the files do not count. */
 export const differencesOf = (
   built: EnvironmentSettings,
   wanted: EnvironmentSettings,
-): Difference[] => {
+): SettingDiff[] => {
   const [old, now] = [new Map(flatten(built)), new Map(flatten(wanted))]
   const names = [...new Set([...now.keys(), ...old.keys()])]
   return names

@@ -11,11 +11,11 @@ import { limits, limitText } from '../../../base/limits.ts'
 import { writePrivateFile } from '../../../base/private-file.ts'
 import { nearest } from '../../../base/suggest.ts'
 import { createFolder, type Listed } from './folder.ts'
-import { type Reading, readEnvironment, readSource } from './resolve.ts'
+import { type EnvironmentReading, readEnvironment, readSource } from './resolve.ts'
 import { isFileName, type ResolvedEnvironment } from './schema.ts'
 import { createUnreviewed } from './unreviewed.ts'
 
-export type EnvironmentFile = Reading & {
+export type EnvironmentFile = EnvironmentReading & {
   text: string
   /** Changes with the text. */
   version: string
@@ -28,10 +28,10 @@ export type EnvironmentFile = Reading & {
 }
 
 /** The text of a file before and after; empty where there is no file. */
-export type FileChange = { name: string; before: string; after: string }
+export type EnvironmentFileChange = { name: string; before: string; after: string }
 
 /** A change that has been checked. Nothing is written before `apply`. */
-export type FileEdit = { changes: FileChange[]; apply(): void; isApplied(): boolean }
+export type FileEdit = { changes: EnvironmentFileChange[]; apply(): void; isApplied(): boolean }
 
 /** `isUnseen`: it comes from a token or a model, so a person must see it before it is built. */
 type Origin = { isUnseen?: boolean }
@@ -42,7 +42,7 @@ export type EnvironmentFiles = {
   /** Throws `not-found`. */
   read(name: string): EnvironmentFile
   /** Checks a text as if it were the file `name`; nothing is written. */
-  check(name: string, text: string): Reading
+  check(name: string, text: string): EnvironmentReading
   /**
    * What would be built from the file, or from `text` in its place. Throws `not-found`, `invalid`, and
    * `conflict` for abstract files.
@@ -60,9 +60,9 @@ export type EnvironmentFiles = {
   /** Throws `conflict` if another file extends it, or the new name is taken. */
   rename(name: string, to: string, origin?: Origin): FileEdit
   /** What has changed in a file and those that it extends since a token or a model first wrote to them. */
-  unreviewed(file: Pick<Reading, 'name' | 'parents'>): FileChange[]
+  unreviewed(file: Pick<EnvironmentReading, 'name' | 'parents'>): EnvironmentFileChange[]
   /** A person has seen these. What was written since stays unreviewed. */
-  markReviewed(changes: readonly FileChange[]): void
+  markReviewed(changes: readonly EnvironmentFileChange[]): void
 }
 
 /** `data`: the data folder. Puts the shipped files there when there is no folder for them yet. */
@@ -104,11 +104,11 @@ export const createEnvironmentFiles = ({ data }: { data: string }): EnvironmentF
   const textOf = (name: string) => open().textOf(name) ?? ''
   /** Comes before the change itself, so that a crash leaves none unmarked. */
   const mark = (name: string) => marks.keep(name, marks.before(name) ?? textOf(name))
-  const unreviewedIn = (name: string): FileChange[] => {
+  const unreviewedIn = (name: string): EnvironmentFileChange[] => {
     const [before, after] = [marks.before(name), textOf(name)]
     return before === undefined || before === after ? [] : [{ name, before, after }]
   }
-  const editOf = (changes: FileChange[], apply: () => void): FileEdit => ({
+  const editOf = (changes: EnvironmentFileChange[], apply: () => void): FileEdit => ({
     changes,
     apply,
     isApplied: () => changes.every(({ name, after }) => textOf(name) === after),
@@ -185,7 +185,7 @@ export const createEnvironmentFiles = ({ data }: { data: string }): EnvironmentF
 }
 
 /** For a file that cannot be read, or has no valid name. Editing its text does not fix that. */
-const unusable = (name: string, folder: Listed): Reading | undefined => {
+const unusable = (name: string, folder: Listed): EnvironmentReading | undefined => {
   const text = folder.read(name)?.why
   if (text === undefined) return undefined
   return {
@@ -241,7 +241,7 @@ const refuseIfExtended = ({ name, extendedBy }: EnvironmentFile, what: string) =
   throw new AppError('conflict', `${name} cannot be ${what}: ${extendedBy.join(', ')} extend it.`)
 }
 
-const invalid = (name: string, mistakes: Reading['mistakes'], subject = name) => {
+const invalid = (name: string, mistakes: EnvironmentReading['mistakes'], subject = name) => {
   const lines = mistakes
     .toSorted((a, b) => (a.line ?? 0) - (b.line ?? 0))
     .map((one) => `${one.line ? `line ${one.line}: ` : ''}${one.path}: ${one.text}`)

@@ -2,8 +2,8 @@
 import { copyFileSync, existsSync, mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import {
+  type FileRead,
   filesIn,
-  type Read,
   readLimitedText,
   readYamlText,
   stemOf,
@@ -11,7 +11,7 @@ import {
 } from '../../../base/input/yaml-folder.ts'
 import { limits } from '../../../base/limits.ts'
 import { didYouMean } from '../../../base/suggest.ts'
-import { type Catalog, readSource, type Source } from './resolve.ts'
+import { type Catalog, type EnvironmentSource, readSource } from './resolve.ts'
 import { isFileName } from './schema.ts'
 
 /** The folder at one moment; each file is read once. */
@@ -26,8 +26,8 @@ const shipped = new URL('./shipped/', import.meta.url)
 
 /** Puts the shipped files there when the folder does not exist. A text is parsed only when it changes. */
 export const createFolder = (folder: string): (() => Listed) => {
-  const parsed = new Map<string, { text: string; source: Source }>()
-  const sourceOf = (name: string, text: string): Source => {
+  const parsed = new Map<string, { text: string; source: EnvironmentSource }>()
+  const sourceOf = (name: string, text: string): EnvironmentSource => {
     if (parsed.get(name)?.text !== text) parsed.set(name, { text, source: readSource(text) })
     return parsed.get(name)!.source
   }
@@ -79,7 +79,7 @@ const whyUnnamed = (file: string): string =>
     ? `is not used, because another file is called ${nameOf(file)}; rename one of them`
     : 'is not used; rename it with up to 40 letters, digits and hyphens, like my-blog.yaml'
 
-const readContent = (folder: string, name: string): Read<string> => {
+const readContent = (folder: string, name: string): FileRead<string> => {
   const names = filesIn(folder)
   if (!names.includes(name)) return { why: `does not exist${didYouMean(name, names)}` }
   return readLimitedText(join(folder, name), limits.content)

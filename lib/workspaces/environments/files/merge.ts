@@ -3,7 +3,7 @@
  * and lists are replaced, except for the lists below.
  */
 
-export type Settings = Record<string, unknown>
+export type RawSettings = Record<string, unknown>
 
 /** Lists of both without duplicates. */
 const joined = new Set(['provision.packages', 'platform.tags'])
@@ -26,7 +26,7 @@ export const identityAt = (path: readonly PropertyKey[]): string | undefined =>
 export const merge = (under: unknown, over: unknown, path: readonly string[] = []): unknown => {
   if (Array.isArray(over)) return mergeLists(Array.isArray(under) ? under : [], over, path)
   if (!isMap(over)) return over
-  const merged: Settings = isMap(under) ? { ...under } : {}
+  const merged: RawSettings = isMap(under) ? { ...under } : {}
   for (const [key, value] of Object.entries(over))
     if (value === null) delete merged[key]
     else merged[key] = merge(merged[key], value, [...path, key])
@@ -39,13 +39,13 @@ const mergeLists = (under: unknown[], over: unknown[], path: readonly string[]):
   const identity = identityAt(path)
   if (!identity) return over.map((item) => merge(undefined, item))
   const items = [...under]
-  for (const item of over as Settings[]) {
-    const at = items.findIndex((one) => (one as Settings)[identity] === item[identity])
+  for (const item of over as RawSettings[]) {
+    const at = items.findIndex((one) => (one as RawSettings)[identity] === item[identity])
     if (at < 0) items.push(merge(undefined, item))
     else items[at] = merge(items[at], item)
   }
   return items
 }
 
-const isMap = (value: unknown): value is Settings =>
+const isMap = (value: unknown): value is RawSettings =>
   typeof value === 'object' && value !== null && !Array.isArray(value)

@@ -1,7 +1,7 @@
 /** Writes the first text of a file from a few answers. */
 import { stringify } from 'yaml'
 
-export type Answers = {
+export type NewFileAnswers = {
   /** The file to extend. */
   extends?: string | undefined
   description?: string | undefined
@@ -14,7 +14,7 @@ export type Answers = {
   lifetime?: string | undefined
 }
 
-export const newFileText = (answers: Answers): string => {
+export const newFileText = (answers: NewFileAnswers): string => {
   const { extends: parent, description, lifetime, template, cores, memory, disk } = answers
   const platform = given({ template, cores, memory, disk })
   const settings = given({ extends: parent, description, lifetime })

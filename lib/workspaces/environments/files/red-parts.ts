@@ -1,7 +1,7 @@
 /** What in an environment needs an approval, because it reaches beyond the container or deletes it. */
 import { featuresOfRoot } from '../build/container-settings.ts'
 import { sourceOf } from '../helper-scripts/installer.ts'
-import type { FileChange } from './environment-files.ts'
+import type { EnvironmentFileChange } from './environment-files.ts'
 import type { EnvironmentSettings, HelperScript } from './schema.ts'
 import { secretsOf } from './secret-references.ts'
 
@@ -35,7 +35,7 @@ const clusterAccess = (scope: 'view' | 'operate'): RedPart => ({
   reason: `Claude Code in it may ${scope === 'view' ? 'read' : 'read and change'} the cluster`,
 })
 
-export const unreviewedPart = ({ name }: FileChange): RedPart => ({
+export const unreviewedPart = ({ name }: EnvironmentFileChange): RedPart => ({
   setting: `${name}.yaml`,
   reason: `no person has reviewed what a token or a model changed in ${name}.yaml`,
 })

@@ -3,7 +3,7 @@
  * mistakes are returned with their lines, because people see them while they type.
  */
 
-import type { Read } from '../../../base/input/yaml-folder.ts'
+import type { FileRead } from '../../../base/input/yaml-folder.ts'
 import { nearest } from '../../../base/suggest.ts'
 import {
   firstMistakes,
@@ -15,7 +15,7 @@ import { readSettings } from '../../../base/yaml/read-settings.ts'
 import { mistakesOf } from '../../../base/yaml/schema-mistakes.ts'
 import { findPortsToClose } from '../services/closed-ports.ts'
 import { checkSettings, findDuplicates, findSecrets } from './checks.ts'
-import { identityAt, merge, type Settings } from './merge.ts'
+import { identityAt, merge, type RawSettings } from './merge.ts'
 import { partialOf } from './partial.ts'
 import { documentShape, type ResolvedEnvironment, resolvedShape } from './schema.ts'
 
@@ -23,15 +23,15 @@ import { documentShape, type ResolvedEnvironment, resolvedShape } from './schema
 export type Catalog = {
   names(): readonly string[]
   /** Undefined if there is no such file. */
-  read(name: string): Read<Source> | undefined
+  read(name: string): FileRead<EnvironmentSource> | undefined
   /** The content of a file in the folder `files`, for `from`. */
-  readContent(name: string): Read<string>
+  readContent(name: string): FileRead<string>
 }
 
 /** One file, checked by itself. `own`: what it says; undefined if that is not valid. */
-export type Source = { yaml: YamlText; own?: Settings; mistakes: Mistake[] }
+export type EnvironmentSource = { yaml: YamlText; own?: RawSettings; mistakes: Mistake[] }
 
-export type Reading = {
+export type EnvironmentReading = {
   name: string
   /** Undefined if there are mistakes. */
   environment?: ResolvedEnvironment | undefined
@@ -52,16 +52,20 @@ type CountingLibrary = Catalog & { reads: number }
 
 const partialShape = partialOf(documentShape)
 
-export const readSource = (text: string): Source => {
+export const readSource = (text: string): EnvironmentSource => {
   const { yaml, said, mistakes } = readSettings(text, documentShape, partialShape)
   if (mistakes.length > 0) return { yaml, mistakes }
-  const own = said as Settings
-  const secrets = findSecrets({ ...(yaml.raw as Settings), ...own }, yaml)
+  const own = said as RawSettings
+  const secrets = findSecrets({ ...(yaml.raw as RawSettings), ...own }, yaml)
   const found = [...findDuplicates(own, yaml), ...secrets]
   return { yaml, own, mistakes: firstMistakes(found, (one) => one) }
 }
 
-export const readEnvironment = (name: string, source: Source, catalog: Catalog): Reading => {
+export const readEnvironment = (
+  name: string,
+  source: EnvironmentSource,
+  catalog: Catalog,
+): EnvironmentReading => {
   const counting = { ...catalog, reads: 0 }
   const { yaml, own, settings, parents, mistakes } = readLayer(source, counting, [name])
   const about = {
@@ -95,21 +99,28 @@ const asMissing = (mistakes: Mistake[]): Mistake[] =>
 type Layer = {
   yaml: YamlText
   /** What the file itself says. */
-  own: Settings
-  settings: Settings
+  own: RawSettings
+  settings: RawSettings
   parents: string[]
   mistakes: Mistake[]
 }
 
 /** `chain`: this file, then those that led here. */
-const readLayer = (source: Source, catalog: CountingLibrary, chain: readonly string[]): Layer => {
+const readLayer = (
+  source: EnvironmentSource,
+  catalog: CountingLibrary,
+  chain: readonly string[],
+): Layer => {
   const { yaml, own } = source
   const mistakes = [...source.mistakes]
   if (!own) return { yaml, own: {}, settings: {}, parents: [], mistakes }
   const { abstract: _abstract, schema: _schema, extends: _extends, ...said } = own
   const parents = parentsOf(own).map((parent) => readParent(parent, yaml, catalog, chain))
-  const under = parents.reduce<Settings>((sum, one) => merge(sum, one.settings) as Settings, {})
-  const settings = merge(under, withContents(said, yaml, catalog, mistakes)) as Settings
+  const under = parents.reduce<RawSettings>(
+    (sum, one) => merge(sum, one.settings) as RawSettings,
+    {},
+  )
+  const settings = merge(under, withContents(said, yaml, catalog, mistakes)) as RawSettings
   return {
     yaml,
     own,
@@ -121,7 +132,7 @@ const readLayer = (source: Source, catalog: CountingLibrary, chain: readonly str
 
 type Parent = { name: string; path: Path }
 
-const parentsOf = ({ extends: names }: Settings): Parent[] => {
+const parentsOf = ({ extends: names }: RawSettings): Parent[] => {
   if (Array.isArray(names)) return names.map((name, i) => ({ name, path: ['extends', i] }))
   return typeof names === 'string' ? [{ name: names, path: ['extends'] }] : []
 }
@@ -167,12 +178,12 @@ const readParent = (
 
 /** Reads the files that `from` names, so that what was built can be compared later. */
 const withContents = (
-  said: Settings,
+  said: RawSettings,
   yaml: YamlText,
   catalog: Catalog,
   mistakes: Mistake[],
-): Settings => {
-  const provision = said.provision as { files?: Settings[] } | null | undefined
+): RawSettings => {
+  const provision = said.provision as { files?: RawSettings[] } | null | undefined
   if (!provision?.files) return said
   const files = provision.files.map(({ from, ...file }, i) => {
     if (typeof from !== 'string') return file
@@ -198,7 +209,7 @@ const pathInFile = (path: Path, merged: unknown, own: unknown): PropertyKey[] =>
   for (const key of path) {
     const identity = Array.isArray(there) ? identityAt(names) : undefined
     there = (there as never)?.[key]
-    const name = identity && (there as Settings)?.[identity]
+    const name = identity && (there as RawSettings)?.[identity]
     const step =
       name && Array.isArray(here) ? here.findIndex((item) => item[identity] === name) : key
     here = (here as never)?.[step]

@@ -312,7 +312,7 @@ export type ResolvedEnvironment = EnvironmentSettings & {
 /** Who may still connect, by port. */
 export type ClosedPorts = Readonly<Record<string, 'login' | 'lan'>>
 
-export type Script = EnvironmentSettings['on_start'][number]
+export type EnvironmentScript = EnvironmentSettings['on_start'][number]
 export type ProvisionedFile = EnvironmentSettings['provision']['files'][number]
 export type HelperScript = z.infer<typeof helperScript>
-export type Service = EnvironmentSettings['services'][number]
+export type EnvironmentService = EnvironmentSettings['services'][number]

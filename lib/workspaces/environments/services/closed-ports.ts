@@ -3,14 +3,16 @@
  * through SSH, and so from the container itself. The firewall of Proxmox would not do, because it is off in most clusters.
  */
 import { list } from '../../../base/format.ts'
-import type { ClosedPorts, ResolvedEnvironment, Service } from '../files/schema.ts'
+import type { ClosedPorts, EnvironmentService, ResolvedEnvironment } from '../files/schema.ts'
 
 const SSH_PORT = 22
 const RULES = '/etc/jarvis-ports.nft'
 const UNIT = 'jarvis-ports.service'
 
 /** Undefined if there is none. Of two services on one port, the stricter one counts. */
-export const findPortsToClose = (services: readonly Service[]): ClosedPorts | undefined => {
+export const findPortsToClose = (
+  services: readonly EnvironmentService[],
+): ClosedPorts | undefined => {
   const entries = (['lan', 'login'] as const).flatMap((who) =>
     services
       .filter(({ expose, port }) => expose === who && port !== SSH_PORT)
@@ -37,7 +39,7 @@ export const listOpenPorts = ({ services, closed_ports = {} }: ResolvedEnvironme
 /** The rules that close the open ports, but none of them further than the services in `file` ask for. */
 export const tightenPorts = (
   present: ResolvedEnvironment,
-  file: readonly Service[],
+  file: readonly EnvironmentService[],
 ): ClosedPorts | undefined => {
   const [stored, wanted] = [findPortsToClose(present.services), findPortsToClose(file)]
   const entries = listOpenPorts(present).flatMap((port) => {

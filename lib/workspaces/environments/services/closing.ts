@@ -7,7 +7,7 @@ import { type Clock, isWithin, minutes } from '../../../base/clock.ts'
 import { errorText, toAppError } from '../../../base/errors.ts'
 import type { Job } from '../../../base/job.ts'
 import type { Log } from '../../../base/log.ts'
-import type { Message } from '../../../incidents/alerts/types.ts'
+import type { AlertMessage } from '../../../incidents/alerts/types.ts'
 import type { ApplyInput } from '../build/apply-steps.ts'
 import type { Environment } from '../build/store.ts'
 import { describePorts, listOpenPorts } from './closed-ports.ts'
@@ -77,7 +77,7 @@ export const createClosing = ({ clock, log, list, canClose, jobsOf }: ClosingOpt
 }
 
 /** The message after a closing job that has succeeded. */
-export const describeClosing = ({ before, settings }: ApplyInput): Message => {
+export const describeClosing = ({ before, settings }: ApplyInput): AlertMessage => {
   const { name, closed_ports: now = {} } = settings
   const closed = Object.keys(now).filter((port) => now[port] !== before.closed_ports?.[port])
   const [login, lan] = [

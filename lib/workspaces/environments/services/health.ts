@@ -1,17 +1,17 @@
 /** The check of one service: its port accepts a connection, and its health path answers below 400. */
 
 import type { CheckDefinition } from '../../../base/config/checks.ts'
-import type { Result } from '../../../cluster/checks/types.ts'
-import type { Service } from '../files/schema.ts'
+import type { CheckResult } from '../../../cluster/checks/types.ts'
+import type { EnvironmentService } from '../files/schema.ts'
 
 /** `text` holds nothing that the service wrote. `at`: ms since 1970. */
-export type Health = { isUp: boolean; text: string; at: number }
+export type HostedServiceHealth = { isUp: boolean; text: string; at: number }
 
 const LIMIT_S = 3
 
 /** The address is that inside the environment; the connection comes through SSH. */
 export const definitionOf = (
-  { port, health }: Service,
+  { port, health }: EnvironmentService,
   name: string,
   vmid: number | undefined,
 ): CheckDefinition => ({
@@ -22,9 +22,13 @@ export const definitionOf = (
   timeoutSeconds: LIMIT_S,
 })
 
-export const healthOf = ({ port, health: path }: Service, result: Result, at: number): Health => {
+export const healthOf = (
+  { port, health: path }: EnvironmentService,
+  result: CheckResult,
+  at: number,
+): HostedServiceHealth => {
   const { code, status, text } = result
-  const texts: Partial<Record<Result['code'], string>> = {
+  const texts: Partial<Record<CheckResult['code'], string>> = {
     ok: `Port ${port} is open.`,
     timeout: `No answer within ${LIMIT_S} s.`,
     unreachable: text,

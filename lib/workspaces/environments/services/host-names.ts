@@ -3,7 +3,7 @@ import { isIP } from 'node:net'
 import { hostOf } from '../../../base/address.ts'
 import type { Config } from '../../../base/config/config.ts'
 import { AppError } from '../../../base/errors.ts'
-import type { ResolvedEnvironment, Service } from '../files/schema.ts'
+import type { EnvironmentService, ResolvedEnvironment } from '../files/schema.ts'
 
 type Named = Pick<ResolvedEnvironment, 'name' | 'services'>
 
@@ -22,11 +22,11 @@ export const serviceDomainOf = (
 }
 
 /** `web-blog`: one label, because a wildcard certificate covers no more. */
-export const labelOf = (environment: Pick<Named, 'name'>, service: Service): string =>
+export const labelOf = (environment: Pick<Named, 'name'>, service: EnvironmentService): string =>
   `${service.name}-${environment.name}`
 
 /** The services that have a host name. */
-const exposedIn = ({ services }: Named): Service[] =>
+const exposedIn = ({ services }: Named): EnvironmentService[] =>
   services.filter(({ expose }) => expose !== 'none')
 
 /** Throws `conflict` if a service of a new environment could not be served. */

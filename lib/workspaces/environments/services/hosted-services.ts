@@ -12,12 +12,12 @@ import { runCheck } from '../../../cluster/checks/run/run.ts'
 import type { Ssh } from '../../../cluster/ssh/ssh.ts'
 import { hostNameOf } from '../build/services.ts'
 import type { Environment, EnvironmentStore } from '../build/store.ts'
-import type { Service } from '../files/schema.ts'
-import { definitionOf, type Health, healthOf } from './health.ts'
+import type { EnvironmentService } from '../files/schema.ts'
+import { definitionOf, type HostedServiceHealth, healthOf } from './health.ts'
 import { labelOf } from './host-names.ts'
 import { createServiceLogins, type ServiceLogins } from './logins.ts'
 
-export type HostedService = Service & {
+export type HostedService = EnvironmentService & {
   environment: Environment
   /** The first part of its host name. */
   label: string
@@ -33,7 +33,7 @@ export type HostedServices = {
   /** Puts off the idle stop of its environment. */
   recordUse(service: HostedService): void
   /** Undefined without a recent check, and while its environment does not run. */
-  healthOf(service: HostedService): Health | undefined
+  healthOf(service: HostedService): HostedServiceHealth | undefined
   /** Checks the services of one environment or of all, within three seconds. */
   check(environment?: Environment): Promise<void>
   /** The same as service checks, for the environments that run now. */
@@ -62,12 +62,12 @@ export const servicesOf = (environment: Environment): HostedService[] =>
 
 export const createHostedServices = (options: Options): HostedServices => {
   const { store, shell, clock } = options
-  const health = new Map<string, Health>()
+  const health = new Map<string, HostedServiceHealth>()
   const conditionOf = ({ environment: { vmid } }: HostedService) =>
     vmid === undefined ? undefined : options.conditionOf(vmid)
   const isRunning = (service: HostedService) =>
     service.environment.readyAt !== undefined && conditionOf(service) === 'running'
-  const isRecent = ({ at }: Health) => isWithin(at, HEALTH_LASTS_MS, clock.now())
+  const isRecent = ({ at }: HostedServiceHealth) => isWithin(at, HEALTH_LASTS_MS, clock.now())
 
   const connect: HostedServices['connect'] = async (service, signal) => {
     const { environment, port } = service

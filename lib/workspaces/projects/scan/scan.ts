@@ -11,7 +11,7 @@ import type { ProjectStore } from '../store.ts'
 import type { HostScan } from '../types.ts'
 import { parseScan, type ScanOutput } from './parse.ts'
 import { type ScanSettings, scanCommand } from './script.ts'
-import { type Inventory, type ScanTarget, targetsOf } from './targets.ts'
+import { type ScanInventory, type ScanTarget, targetsOf } from './targets.ts'
 
 export type ScanOptions = {
   store: ProjectStore
@@ -35,7 +35,10 @@ const LOCALE_WARNING = /^perl: warning: Setting locale failed.{0,2000}?Falling b
  * Scans all hosts; those of one node in turn, so that they share its CPU limit. A host that fails
  * is recorded as such. Throws if `signal` is aborted.
  */
-export const scanCluster = async (inventory: Inventory, options: ScanOptions): Promise<void> => {
+export const scanCluster = async (
+  inventory: ScanInventory,
+  options: ScanOptions,
+): Promise<void> => {
   const targets = targetsOf(inventory, options.settings)
   const nodeOf = ({ host, via }: ScanTarget) => host.node ?? via
   const waiting = [...new Set(targets.map(nodeOf))]
@@ -48,7 +51,11 @@ export const scanCluster = async (inventory: Inventory, options: ScanOptions): P
 }
 
 /** Only a list of guests that could be read proves that a host no longer exists. */
-const removeFormerHosts = ({ snapshot }: Inventory, targets: ScanTarget[], store: ProjectStore) => {
+const removeFormerHosts = (
+  { snapshot }: ScanInventory,
+  targets: ScanTarget[],
+  store: ProjectStore,
+) => {
   const { at, failure } = snapshot.parts.guests
   if (at === undefined || failure) return
   const present = new Set(targets.map(({ host }) => host.id))

@@ -20,14 +20,14 @@ export type ScanTarget = {
   backupOf(location: Location): ProjectFacts['backup']
 }
 
-export type Inventory = {
+export type ScanInventory = {
   snapshot: Pick<ClusterSnapshot, 'nodes' | 'guests' | 'backups' | 'storages' | 'parts'>
   sshHosts: readonly SshHost[]
   environments: readonly { name: string; vmid: number | undefined }[]
 }
 
 /** Nodes, containers and other SSH hosts, without those whose list of roots is empty. */
-export const targetsOf = (inventory: Inventory, settings: ScanSettings): ScanTarget[] => {
+export const targetsOf = (inventory: ScanInventory, settings: ScanSettings): ScanTarget[] => {
   const roots = new Map(
     Object.entries(settings.hosts).map(([name, list]) => [name.toLowerCase(), list]),
   )
@@ -47,7 +47,7 @@ export const targetsOf = (inventory: Inventory, settings: ScanSettings): ScanTar
 
 type Candidate = ProjectHost & Pick<ScanTarget, 'obstacle'>
 
-const hostsOf = ({ snapshot, sshHosts, environments }: Inventory): Candidate[] => {
+const hostsOf = ({ snapshot, sshHosts, environments }: ScanInventory): Candidate[] => {
   const nodes = snapshot.nodes.map(({ name, reach }): Candidate => {
     const obstacle = reach === 'online' ? undefined : 'The node is not online.'
     return { id: `node/${name}`, kind: 'node', name, node: name, obstacle }
@@ -78,7 +78,7 @@ const obstacleOf = ({ condition, lock }: GuestState) => {
 }
 
 /** Proxmox backs up guests, not nodes; and of a guest, only the root disk for certain. */
-const backupInProxmox = ({ snapshot }: Inventory, host: ProjectHost, location: Location) => {
+const backupInProxmox = ({ snapshot }: ScanInventory, host: ProjectHost, location: Location) => {
   if (location.isShared) return 'unknown'
   if (host.kind === 'node') return 'no'
   const backups = snapshot.backups.find(({ vmid }) => vmid === host.vmid)

@@ -15,13 +15,13 @@ import {
 } from '../../../../lib/assistant/llm/cost-store.ts'
 import { costsOf } from '../../../../lib/assistant/llm/costs.ts'
 import { readPrices } from '../../../../lib/assistant/llm/prices.ts'
-import type { Usage } from '../../../../lib/base/model-usage.ts'
+import type { TokenUsage } from '../../../../lib/base/model-usage.ts'
 import { type FakeClock, fakeClock } from '../../../support/clock.ts'
 import { openTestDb } from '../../../support/database.ts'
 
 const costs = suite<{ clock: FakeClock; costStore: CostStore }>('llm: costs')
 
-const used = (more: Partial<Usage> = {}): Usage => ({
+const used = (more: Partial<TokenUsage> = {}): TokenUsage => ({
   in: 100,
   out: 10,
   cacheRead: 0,
@@ -58,7 +58,7 @@ const made = (t: { clock: FakeClock; costStore: CostStore }, timeZone = 'UTC') =
 costs('the price list is dated, complete, and has the published prices', () => {
   const prices = readPrices()
   assert.match(prices.asOf, /^\d{4}-\d\d-\d\d$/)
-  const cost = (model: string, usage: Partial<Usage>) =>
+  const cost = (model: string, usage: Partial<TokenUsage>) =>
     prices.costOf('claude', model, { ...used({ in: 0, out: 0 }), ...usage })
   const M = 1_000_000
   assert.is(cost('claude-haiku-5-5', { in: 100_000 }), 0.01)

@@ -1,17 +1,17 @@
 /** Which model is chosen, and which reason is given. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Pause } from '../../../../lib/assistant/llm/circuit-breaker.ts'
+import type { ProviderPause } from '../../../../lib/assistant/llm/circuit-breaker.ts'
 import {
   choose,
   type ModelKnowledge,
   type RoutingRequest,
 } from '../../../../lib/assistant/llm/router.ts'
-import type { Provider } from '../../../../lib/assistant/llm/types.ts'
+import type { ModelProviderName } from '../../../../lib/assistant/llm/types.ts'
 
 const router = suite('llm: router')
 
-const rest: Pause = {
+const rest: ProviderPause = {
   kind: 'overloaded',
   reason: 'Claude has an internal error (529).',
   leftMs: 12_000,
@@ -34,14 +34,14 @@ const both: ModelKnowledge = {
   isBudgeted: true,
 }
 const spent = { span: 'day' as const, limit: 1, spent: 1.02, unpriced: 0, until: 0 }
-const resting = (who: Provider, more: Partial<Pause> = {}) => ({
-  pauseOf: (provider: Provider) => (provider === who ? { ...rest, ...more } : undefined),
+const resting = (who: ModelProviderName, more: Partial<ProviderPause> = {}) => ({
+  pauseOf: (provider: ModelProviderName) => (provider === who ? { ...rest, ...more } : undefined),
 })
 
 const said = (
   wanted: RoutingRequest,
   known: Partial<ModelKnowledge> = {},
-  tried: Provider[] = [],
+  tried: ModelProviderName[] = [],
 ) => {
   const { choice, reason } = choose(wanted, { ...both, ...known }, new Set(tried))
   return `${choice?.model ?? 'nobody'}: ${reason}`

@@ -2,11 +2,11 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { summariseWith } from '../../../../lib/assistant/llm/summarise.ts'
-import type { Part } from '../../../../lib/assistant/llm/types.ts'
+import type { StreamPart } from '../../../../lib/assistant/llm/types.ts'
 
 const summary = suite('summaries')
 
-const models = (provider: 'local' | 'claude', parts: Part[]) => {
+const models = (provider: 'local' | 'claude', parts: StreamPart[]) => {
   const asked: unknown[] = []
   return {
     asked,
@@ -17,12 +17,12 @@ const models = (provider: 'local' | 'claude', parts: Part[]) => {
     },
   }
 }
-const chosen = (provider: 'local' | 'claude'): Part => ({
+const chosen = (provider: 'local' | 'claude'): StreamPart => ({
   type: 'chosen',
   choice: { provider, model: 'm' },
   reason: '',
 })
-const said: Part[] = [
+const said: StreamPart[] = [
   chosen('local'),
   { type: 'text', text: 'He likes ' },
   { type: 'text', text: 'tea.' },
@@ -41,7 +41,7 @@ summary('a paid model is not used, not even as a replacement', async () => {
   assert.is(await summariseWith(models('local', [chosen('claude'), ...said]), ['a']), undefined)
 })
 summary('a failure returns nothing, so that the rule-based summary is used', async () => {
-  const failed: Part = { type: 'failed', kind: 'cut', message: '', said: true }
+  const failed: StreamPart = { type: 'failed', kind: 'cut', message: '', said: true }
   assert.is(await summariseWith(models('local', [...said.slice(0, 2), failed]), ['a']), undefined)
 })
 summary.run()

@@ -7,13 +7,13 @@ import { minutes, seconds } from '../../../../lib/base/clock.ts'
 import { createLog } from '../../../../lib/base/log.ts'
 import type { Requester } from '../../../../lib/base/requester.ts'
 import type { Action } from '../../../../lib/tools/action-store.ts'
-import type { Result } from '../../../../lib/tools/types.ts'
+import type { ExecutorResult } from '../../../../lib/tools/types.ts'
 import { fakeClock, NOON } from '../../../support/clock.ts'
 
 const calls = suite('MCP tool calls')
 
 const butler: Requester = { kind: 'machine', name: 'butler', scope: 'operate', from: '' }
-const running: Result = { state: 'running', id: 7, text: '303 is being moved.', took: 25 }
+const running: ExecutorResult = { state: 'running', id: 7, text: '303 is being moved.', took: 25 }
 const migration: Action = {
   id: 7,
   tool: 'guest_migrate',
@@ -26,7 +26,7 @@ const migration: Action = {
   startedAt: NOON,
 }
 
-const stage = (answer: () => Promise<Result> = async () => running) => {
+const stage = (answer: () => Promise<ExecutorResult> = async () => running) => {
   const clock = fakeClock()
   const lines: string[] = []
   const log = createLog(clock, { write: (line) => void lines.push(line) })

@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert'
 import { MAX_TEXT } from '../../../../lib/assistant/memory/entry.ts'
 import { tierNames, tiers } from '../../../../lib/assistant/memory/tiers.ts'
 import { days, hours, minutes } from '../../../../lib/base/clock.ts'
-import type { Rememberable, Tier } from '../../../../lib/tools/memory/entries.ts'
+import type { MemoryTier, Rememberable } from '../../../../lib/tools/memory/entries.ts'
 import { alice, butler, openStage, refusal, type Stage, said } from './memory-store.ts'
 
 const store = suite<Stage>('memory: store')
@@ -14,11 +14,11 @@ store.before.each(async (t) => {
 })
 store.after.each((t) => t.drop())
 
-const texts = ({ memory }: Stage, tier?: Tier) =>
+const texts = ({ memory }: Stage, tier?: MemoryTier) =>
   memory.list({ tier, limit: 50 }).map((e) => e.text)
 
 store('each tier lives exactly as long as its table says', async (t) => {
-  const lives: Partial<Record<Tier, number>> = {
+  const lives: Partial<Record<MemoryTier, number>> = {
     outcome: days(90),
     observation: days(7),
     untrusted: hours(24),
@@ -30,9 +30,9 @@ store('each tier lives exactly as long as its table says', async (t) => {
   let passed = 0
   for (const [tier, ms] of Object.entries(lives).sort((a, b) => a[1] - b[1])) {
     await t.clock.advance(ms - passed - minutes(1))
-    assert.equal(texts(t, tier as Tier), [`of ${tier}`])
+    assert.equal(texts(t, tier as MemoryTier), [`of ${tier}`])
     await t.clock.advance(minutes(1))
-    assert.equal(texts(t, tier as Tier), [], tier)
+    assert.equal(texts(t, tier as MemoryTier), [], tier)
     assert.equal(t.memory.search(tier, 5), [], 'nor is it found')
     passed = ms
   }

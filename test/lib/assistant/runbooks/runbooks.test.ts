@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert'
 import { PROOF } from '../../../../lib/assistant/runbooks/job.ts'
 import { hours } from '../../../../lib/base/clock.ts'
 import { createJobStore } from '../../../../lib/jobs/store.ts'
-import type { Level } from '../../../../lib/safety/levels.ts'
+import type { AutomationLevel } from '../../../../lib/safety/levels.ts'
 import { allow, call, person } from '../../../support/actions.ts'
 import { scenario } from '../../../support/scenario.ts'
 import { openTestJarvis, stateIn, type TestJarvis } from '../../../support/test-jarvis.ts'
@@ -17,7 +17,7 @@ repairs.after.each(async (t) => {
   t.jarvis = undefined as never
 })
 
-const open = async (t: { jarvis: TestJarvis }, level: Level) => {
+const open = async (t: { jarvis: TestJarvis }, level: AutomationLevel) => {
   const safety = { level, unmarked: ['guest/302', 'guest/303'] }
   t.jarvis = await openTestJarvis({ probes: 'all', repairs: true, ssh: true, safety })
   await polled(t.jarvis, () => t.jarvis.inventory.of(303) !== undefined)

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { tokenFor } from '../../../../lib/base/config/cluster.ts'
-import { type Environment, loadConfig } from '../../../../lib/base/config/config.ts'
+import { loadConfig, type ProcessVariables } from '../../../../lib/base/config/config.ts'
 import { AppError } from '../../../../lib/base/errors.ts'
 
 const config = suite<{ dir: string }>('config')
@@ -22,7 +22,7 @@ const GOOD = `cluster:
   tokens:
     - { id: watcher@pve!audit, secretFile: token, roles: [audit] }
 `
-const load = (dir: string, yaml: string, env: Environment = {}) => {
+const load = (dir: string, yaml: string, env: ProcessVariables = {}) => {
   writeFileSync(join(dir, 'jarvis.yaml'), yaml)
   writeFileSync(join(dir, 'ca.pem'), '-----BEGIN CERTIFICATE-----\n')
   writeFileSync(join(dir, 'token'), 'from-the-file\n')
@@ -261,7 +261,7 @@ config('models: a key is enough, a budget is there, mistakes are told', ({ dir }
   assert.is(whole.claude!.models.complex, 'claude-opus-5-5')
   assert.equal([whole.local!.contextTokens, whole.local!.loadMinutes], [4096, 5])
   assert.equal([whole.budget, whole.private], [{ dayUsd: undefined, monthUsd: 5 }, 'local'])
-  const wrong = (llm: string, env: Environment = {}) =>
+  const wrong = (llm: string, env: ProcessVariables = {}) =>
     refusal(() => load(dir, `${GOOD}llm: ${llm}\n`, env)).message
   assert.match(wrong('{ claude: { apiKey: " " } }'), /llm\.claude\.apiKey: is empty/)
   assert.match(wrong('{ claude: { apiKeyFile: gone } }'), /gone cannot be read \(ENOENT\)/)

@@ -4,7 +4,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type Config, type Environment, loadConfig } from '../../../../lib/base/config/config.ts'
+import {
+  type Config,
+  loadConfig,
+  type ProcessVariables,
+} from '../../../../lib/base/config/config.ts'
 import { unknownNames } from '../../../../lib/cluster/config-names.ts'
 import { withoutSite } from '../../../../lib/startup/setup/config-text.ts'
 
@@ -22,7 +26,7 @@ const HOME = entry('home', '127.0.0.1')
 const BERLIN = entry('berlin', '127.0.0.2', 'id: berlin, ')
 const list = (...entries: string[]) => `clusters:\n${entries.map((e) => `  - ${e}\n`).join('')}`
 
-const load = (dir: string, yaml: string, env: Environment = {}): Config => {
+const load = (dir: string, yaml: string, env: ProcessVariables = {}): Config => {
   writeFileSync(join(dir, 'jarvis.yaml'), yaml)
   return loadConfig({ root: dir, env })
 }

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type Db, openDb, type Value } from '../../../../lib/base/db/db.ts'
+import { type Db, openDb, type SqlValue } from '../../../../lib/base/db/db.ts'
 
 const db = suite<{ dir: string; db: Db }>('db')
 db.before.each(async (t) => {
@@ -17,7 +17,7 @@ db.after.each((t) => {
   rmSync(t.dir, { recursive: true, force: true })
 })
 
-const kept = ({ db }: { db: Db }, value: Value) => {
+const kept = ({ db }: { db: Db }, value: SqlValue) => {
   db.run('insert into t values (?)', [value])
   return db.first<{ v: unknown }>('select v from t order by rowid desc limit 1')!.v
 }

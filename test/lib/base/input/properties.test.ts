@@ -12,9 +12,9 @@ import { minuteText } from '../../../../lib/base/time-window.ts'
 import { parseYaml } from '../../../../lib/base/yaml/parse-yaml.ts'
 import { createCommandPolicy } from '../../../../lib/safety/commands/command-policy.ts'
 import {
+  type CommandStep,
   parseLine,
   rebuildLine,
-  type Step,
   serialise,
 } from '../../../../lib/safety/commands/syntax.ts'
 import { readSource } from '../../../../lib/workspaces/environments/files/resolve.ts'
@@ -163,7 +163,7 @@ always('quoted words come back as one command with these words', fc.array(fc.str
 always('the line that runs means what the judged line means', line, (text) => {
   const read = parseLine(text)
   if (!read.ok) return assert.is(shell.judge(text).runnable, false)
-  const meaning = (steps: Step[]) =>
+  const meaning = (steps: CommandStep[]) =>
     steps.map((step) => [
       step.operator,
       step.args.map(({ value, glob }) => [value, glob]),

@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import { createHub, type Hub, type Want } from '../../../../lib/base/live/hub.ts'
 import { liveList } from '../../../../lib/base/live/list.ts'
 import { liveLog } from '../../../../lib/base/live/log.ts'
-import { createTopics, type Topic } from '../../../../lib/base/live/topics.ts'
+import { createTopics, type LiveTopic } from '../../../../lib/base/live/topics.ts'
 import { silentLog } from '../../../../lib/base/log.ts'
 import { type FakeClock, fakeClock } from '../../../support/clock.ts'
 
@@ -138,7 +138,7 @@ live('a topic is read once for all news, and forgotten when nobody follows it', 
   let looks = 0
   let isOver = false
   let gone = 0
-  const topic = (): Topic => {
+  const topic = (): LiveTopic => {
     const steps = stepList()
     return {
       panel: steps.panel,

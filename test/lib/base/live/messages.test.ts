@@ -1,6 +1,11 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { eventOf, type Form, messageOf, pieceOf } from '../../../../lib/base/live/messages.ts'
+import {
+  eventOf,
+  messageOf,
+  pieceOf,
+  type StreamFormat,
+} from '../../../../lib/base/live/messages.ts'
 
 const messages = suite('live messages')
 
@@ -56,7 +61,7 @@ const hostile = function* (howMany: number) {
 
 messages('no text can forge an event, an id or a second message', () => {
   for (const text of hostile(2000)) {
-    for (const form of ['html', 'wall', 'json'] as Form[]) {
+    for (const form of ['html', 'wall', 'json'] as StreamFormat[]) {
       const value = form === 'json' ? { name: text } : text
       const delta = { rows: [{ id: 'guest-303', value }], removed: [] }
       const events = parse(messageOf(form, [pieceOf(form, panel, delta)], 'e-7'))

@@ -5,8 +5,8 @@ import { backupJobs } from '../../../../lib/cluster/proxmox/cluster.ts'
 import { commas, flag, number, tags } from '../../../../lib/cluster/proxmox/decode.ts'
 import { grantLines, missingPrivilege } from '../../../../lib/cluster/proxmox/grants.ts'
 import {
+  type ActionGuest,
   can,
-  type Guest,
   guestVerbs,
   stateOf,
   whyNot,
@@ -15,9 +15,15 @@ import { networkAddresses, snapshots } from '../../../../lib/cluster/proxmox/gue
 import { disks } from '../../../../lib/cluster/proxmox/nodes.ts'
 import { clusterStatus, resources } from '../../../../lib/cluster/proxmox/resources.ts'
 
-const vm: Guest = { vmid: 201, kind: 'qemu', name: 'media', status: 'running', nodeOnline: true }
-const ct: Guest = { vmid: 101, kind: 'lxc', name: 'web', status: 'running', nodeOnline: true }
-const allowed = (guest: Guest) => guestVerbs.filter((verb) => can(verb, guest))
+const vm: ActionGuest = {
+  vmid: 201,
+  kind: 'qemu',
+  name: 'media',
+  status: 'running',
+  nodeOnline: true,
+}
+const ct: ActionGuest = { vmid: 101, kind: 'lxc', name: 'web', status: 'running', nodeOnline: true }
+const allowed = (guest: ActionGuest) => guestVerbs.filter((verb) => can(verb, guest))
 
 const guest = suite('proxmox: guests')
 

@@ -9,7 +9,7 @@ import { AppError } from '../../../../lib/base/errors.ts'
 import { silentLog } from '../../../../lib/base/log.ts'
 import { createProxmox } from '../../../../lib/cluster/proxmox/client.ts'
 import type { Method } from '../../../../lib/cluster/proxmox/errors.ts'
-import type { Params } from '../../../../lib/cluster/proxmox/path.ts'
+import type { ProxmoxParams } from '../../../../lib/cluster/proxmox/path.ts'
 import { placeOf } from '../../../../lib/cluster/proxmox/tls.ts'
 import { isUpid } from '../../../../lib/cluster/proxmox/upid.ts'
 import { loginByPassword } from '../../../../lib/startup/setup/first-connection.ts'
@@ -71,7 +71,7 @@ const clientFor = (server: Server, r: Recording, clock = systemClock) => {
 }
 
 /** The parameters of the recorded request, and its path without them. */
-const asParams = (r: Recording): Params =>
+const asParams = (r: Recording): ProxmoxParams =>
   Object.fromEntries(
     r.request.body
       ? new URLSearchParams(r.request.body)

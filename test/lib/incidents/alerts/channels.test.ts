@@ -18,10 +18,10 @@ import {
 } from '../../../../lib/incidents/alerts/channels/registry.ts'
 import { missingSecretOf } from '../../../../lib/incidents/alerts/missing-secrets.ts'
 import {
+  type AlertMessage,
   type ChannelSettings,
   type ChannelType,
   type DeliveryError,
-  type Message,
   PartialDelivery,
 } from '../../../../lib/incidents/alerts/types.ts'
 import { sendAlert } from '../../../support/send-alert.ts'
@@ -49,7 +49,7 @@ channels.before.each((t) => {
 channels.after(({ server }) => server.close().closeAllConnections())
 
 const url = 'http://jarvis.home/incidents/1'
-const crash: Message = {
+const crash: AlertMessage = {
   topic: 'critical',
   severity: 'crit',
   subject: '*web*',
@@ -62,7 +62,12 @@ const settingsOf: Record<string, ChannelSettings> = {
   apprise: { key: 'home' },
 }
 
-const send = (t: World, kind: string, message: Partial<Message> = {}, more: ChannelSettings = {}) =>
+const send = (
+  t: World,
+  kind: string,
+  message: Partial<AlertMessage> = {},
+  more: ChannelSettings = {},
+) =>
   sendAlert(
     typeOf(kind)!,
     { ...crash, ...message },
@@ -99,7 +104,7 @@ channels('Gotify gets plain text, also at an address copied from its page', asyn
 channels('Apprise and a webhook can tell a closed incident from a recovery', async (t) => {
   const seen = []
   for (const isClosed of [false, true]) {
-    const message: Message = { ...crash, topic: 'over', severity: 'info', isClosed }
+    const message: AlertMessage = { ...crash, topic: 'over', severity: 'info', isClosed }
     await send(t, 'apprise', message)
     const { type } = t.got.body
     await sendAlert(typeOf('webhook')!, message, { settings: {}, secret: t.url })
@@ -214,7 +219,7 @@ channels('a missing secret is named by its definition', () => {
 
 channels('the button of ntfy only opens a page', async (t) => {
   const url = 'https://jarvis.home/incidents/12/next'
-  const message: Message = {
+  const message: AlertMessage = {
     topic: 'critical',
     severity: 'crit',
     subject: 'Down',

@@ -12,7 +12,7 @@ import {
   createKnownAddresses,
   type ResolveHost,
 } from '../../../../lib/incidents/alerts/known-addresses.ts'
-import type { Message } from '../../../../lib/incidents/alerts/types.ts'
+import type { AlertMessage } from '../../../../lib/incidents/alerts/types.ts'
 import { fakeClock } from '../../../support/clock.ts'
 import { openEchoServers } from '../../../support/echo-servers.ts'
 import { openMailbox } from '../../../support/mailbox.ts'
@@ -20,7 +20,12 @@ import { sendAlert } from '../../../support/send-alert.ts'
 
 const test = suite('alerts without DNS')
 const HOST = 'alerts.invalid'
-const message: Message = { topic: 'critical', severity: 'crit', subject: 'DNS is down', text: '' }
+const message: AlertMessage = {
+  topic: 'critical',
+  severity: 'crit',
+  subject: 'DNS is down',
+  text: '',
+}
 
 test('an address is learned before the first alert, and serves after a restart', async () => {
   const clock = fakeClock()

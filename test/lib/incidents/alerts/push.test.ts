@@ -8,14 +8,14 @@ import * as assert from 'uvu/assert'
 import { generateVAPIDKeys } from 'web-push'
 import { createCertificates } from '../../../../lab/proxmox/certificates.ts'
 import { push } from '../../../../lib/incidents/alerts/channels/push.ts'
-import type { DeliveryError, Message } from '../../../../lib/incidents/alerts/types.ts'
+import type { AlertMessage, DeliveryError } from '../../../../lib/incidents/alerts/types.ts'
 import { sendAlert } from '../../../support/send-alert.ts'
 
 type Got = { path: string; headers: Record<string, unknown>; body: Buffer }
 type Decrypt = (body: Buffer, options: object) => Buffer
 const { decrypt } = createRequire(import.meta.url)('http_ece') as { decrypt: Decrypt }
 
-const message: Message = {
+const message: AlertMessage = {
   topic: 'critical',
   severity: 'crit',
   subject: '303 homeassistant crashed',

@@ -11,7 +11,7 @@ import { silentLog } from '../../../../lib/base/log.ts'
 import { headlineOf } from '../../../../lib/base/sentences/problem.ts'
 import { createAlerts } from '../../../../lib/incidents/alerts/alerts.ts'
 import { firstTopics } from '../../../../lib/incidents/alerts/channels/registry.ts'
-import type { RepairStatus, Topic } from '../../../../lib/incidents/alerts/types.ts'
+import type { AlertTopic, RepairStatus } from '../../../../lib/incidents/alerts/types.ts'
 import { logEvidence } from '../../../../lib/incidents/problems/log-evidence.ts'
 import type { Problem } from '../../../../lib/incidents/problems/problems.ts'
 import { pageLine, sentenceLine } from '../../../../lib/incidents/problems/words.ts'
@@ -84,7 +84,7 @@ const openWorld = async () => {
     ...{ db, bus, got, statuses },
     clock,
     alerts: () => alerts,
-    choose: (topics: Topic[]) => alerts.update(hook.id, { topics }),
+    choose: (topics: AlertTopic[]) => alerts.update(hook.id, { topics }),
     open(problem: Problem, status?: RepairStatus): number {
       const { id } = store.open(
         { problem, since: clock.now() },

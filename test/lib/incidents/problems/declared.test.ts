@@ -14,7 +14,7 @@ import {
   subjects,
 } from '../../../../lib/incidents/problems/registry.ts'
 import { sharedThresholds } from '../../../../lib/incidents/problems/thresholds.ts'
-import type { Rule, SnapshotPart } from '../../../../lib/incidents/problems/types.ts'
+import type { ProblemRule, SnapshotPart } from '../../../../lib/incidents/problems/types.ts'
 import { tierOf } from '../../../../lib/tools/docs-table.ts'
 import { toolNamed } from '../../../../lib/tools/registry.ts'
 import { keepTableCurrent } from '../../../support/generated.ts'
@@ -49,7 +49,7 @@ const sources: Record<string, Source> = Object.fromEntries([
   ]),
   ...commands.map(({ name, every }) => [name, ['SSH', time(every)]]),
 ])
-const sourceOf = ({ reads }: Rule): Source =>
+const sourceOf = ({ reads }: ProblemRule): Source =>
   sources[typeof reads === 'string' ? reads : reads.name]!
 
 declared('docs/reference/problems.md is up to date', () => {

@@ -2,7 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { GiB } from '../../../../lib/cluster/proxmox/guest-sizes.ts'
-import { type Layout, parseLayout } from '../../../../lib/jobs/space/grow/layout.ts'
+import { type DiskLayout, parseLayout } from '../../../../lib/jobs/space/grow/layout.ts'
 import { matchDisk } from '../../../../lib/jobs/space/grow/match.ts'
 import { findDeadEnd, planGrowth } from '../../../../lib/jobs/space/grow/plan.ts'
 
@@ -58,7 +58,7 @@ const TABLE = [
   `table /dev/sda1 : start= 2048, size= ${SIZE / 512 - 2048}, type=0FC63DAF`,
 ]
 const parse = (...lines: string[]) => parseLayout([...lines, ...TABLE, '== end'].join('\n'), '/')
-const layoutOf = (...lines: string[]) => parse(...lines) as Layout
+const layoutOf = (...lines: string[]) => parse(...lines) as DiskLayout
 
 test('LUKS and btrfs get a larger disk and their commands', () => {
   const commandsOf = (...lines: string[]): string[] => {

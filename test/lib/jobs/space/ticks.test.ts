@@ -3,7 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type FreeInput, freeJob } from '../../../../lib/jobs/space/free-job.ts'
 import { offerFiles } from '../../../../lib/jobs/space/offer-files.ts'
-import type { Disk, Item } from '../../../../lib/jobs/space/types.ts'
+import type { Disk, SpaceItem } from '../../../../lib/jobs/space/types.ts'
 import type { JobSite, Step } from '../../../../lib/jobs/steps/types.ts'
 import type { UpdateServices } from '../../../../lib/jobs/updates/services.ts'
 
@@ -39,7 +39,7 @@ const siteWith = (offer: string, pins: string, removed: string[] = []): JobSite 
   return { ssh: { exec } } as unknown as JobSite
 }
 
-const readItems = async (offer: string, pins: string): Promise<Item[]> => {
+const readItems = async (offer: string, pins: string): Promise<SpaceItem[]> => {
   const { items } = await offerFiles(siteWith(offer, pins), DISK)
   return items.filter(({ size }) => size)
 }
@@ -108,7 +108,7 @@ test('an image is not offered if another is built on it, or its containers were 
 const free = async (id: string, ids: string[], Images: object[], saved = {}): Promise<string[]> => {
   const removed: string[] = []
   const site = siteWith(`classic store\ndocker ${JSON.stringify({ Images })}`, END, removed)
-  const item: Item = { kind: 'images', id, ids, title: '', size: 100, names: ids }
+  const item: SpaceItem = { kind: 'images', id, ids, title: '', size: 100, names: ids }
   const input: FreeInput = { disk: DISK, items: [item], before: { used: 1, total: 1 } }
   const [step] = freeJob({ siteOf: () => site } as unknown as UpdateServices).steps(input)
   const save = (value) => Object.assign(saved, value)

@@ -5,9 +5,9 @@ import { hours } from '../../../../lib/base/clock.ts'
 import type { Db } from '../../../../lib/base/db/db.ts'
 import {
   type AuditActions,
+  type AuditEntry,
   type AuditLog,
   createAuditLog,
-  type Entry,
 } from '../../../../lib/safety/audit/audit-log.ts'
 import type { AuditFilter } from '../../../../lib/safety/audit/search.ts'
 import { type FakeClock, fakeClock, NOON } from '../../../support/clock.ts'
@@ -21,7 +21,7 @@ search.before.each(async (t) => {
 })
 search.after.each((t) => t.drop())
 
-const alice: Entry = { who: 'alice', from: '10.0.0.5', what: 'guest_start', verdict: 'run' }
+const alice: AuditEntry = { who: 'alice', from: '10.0.0.5', what: 'guest_start', verdict: 'run' }
 const heads = ({ actions }: AuditActions) => actions.map((a) => a.head.id)
 const find = (auditLog: AuditLog, wanted: AuditFilter, limit = 50) =>
   auditLog.find(wanted, { limit })

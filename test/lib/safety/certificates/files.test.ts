@@ -10,7 +10,7 @@ import { silentLog } from '../../../../lib/base/log.ts'
 import {
   createAuthority,
   issueCertificate,
-  type Pair,
+  type PemPair,
 } from '../../../../lib/safety/certificates/authority.ts'
 import {
   type Certificates,
@@ -20,10 +20,10 @@ import { coversHost, problemsOf } from '../../../../lib/safety/certificates/insp
 import { type FakeClock, fakeClock } from '../../../support/clock.ts'
 import { argumentsOf } from '../../../support/programs.ts'
 
-type Bed = { folder: string; clock: FakeClock; certificates: Certificates; authority: Pair }
+type Bed = { folder: string; clock: FakeClock; certificates: Certificates; authority: PemPair }
 const files = suite<Bed>('certificate files')
 
-const put = ({ folder }: Bed, { cert, key }: Partial<Pair>) => {
+const put = ({ folder }: Bed, { cert, key }: Partial<PemPair>) => {
   // Renamed, as certbot and others do: a file is never half written.
   for (const [name, text] of Object.entries({ 'tls.crt': cert, 'tls.key': key })) {
     if (text === undefined) continue

@@ -17,7 +17,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { days, minutes } from '../../../../lib/base/clock.ts'
 import { createLog } from '../../../../lib/base/log.ts'
-import { issueCertificate, type Pair } from '../../../../lib/safety/certificates/authority.ts'
+import { issueCertificate, type PemPair } from '../../../../lib/safety/certificates/authority.ts'
 import {
   type CertificateOptions,
   type Certificates,
@@ -66,14 +66,14 @@ own.after.each((t) => {
 })
 
 const filesOf = ({ folder }: Bed) => readdirSync(join(folder, 'tls')).sort()
-const authorityOf = ({ folder }: Bed): Pair => {
+const authorityOf = ({ folder }: Bed): PemPair => {
   const text = readFileSync(join(folder, 'tls/authority.pem'), 'utf8')
   const at = text.indexOf('-----BEGIN PRIVATE KEY')
   return { cert: text.slice(0, at), key: text.slice(at) }
 }
 
 /** Asks a server with this certificate for `https://NAME/`, and trusts the authority only. */
-const answer = async (pair: Pair, ca: string, name: string) => {
+const answer = async (pair: PemPair, ca: string, name: string) => {
   const server = createServer(pair, (_, reply) => reply.end('welcome'))
   await new Promise<void>((done) => server.listen(0, '127.0.0.1', done))
   const { port } = server.address() as AddressInfo
@@ -122,7 +122,7 @@ own(
       issueCertificate(authority, { dns, ips }, t.clock.now())
     const evil = await issue(['evil.example'])
     assert.match(await answer(evil, authority.cert, 'evil.example'), /permitted subtree violation/)
-    const cases: [Pair, boolean][] = [
+    const cases: [PemPair, boolean][] = [
       [t.certificates.current()!, true],
       [await issue(['nas.home'], ['10.1.2.3', 'fd00::7']), true],
       [evil, false],
@@ -142,7 +142,7 @@ own(
 )
 
 own('it is renewed before it expires and when an address changes, without a restart', async (t) => {
-  const seen: (Pair | undefined)[] = []
+  const seen: (PemPair | undefined)[] = []
   t.certificates.onChange((pair) => void seen.push(pair))
   await t.certificates.start()
   const ca = t.certificates.authority()

@@ -6,7 +6,7 @@ import { createCertificates } from '../../../../lab/proxmox/certificates.ts'
 import { loadConfig } from '../../../../lib/base/config/config.ts'
 import type { AppError } from '../../../../lib/base/errors.ts'
 import { draftConfig } from '../../../../lib/startup/setup/config-text.ts'
-import type { Session } from '../../../../lib/startup/setup/first-connection.ts'
+import type { SetupSession } from '../../../../lib/startup/setup/first-connection.ts'
 import { type FoundNode, findNodes } from '../../../../lib/startup/setup/nodes.ts'
 import { writeConfig } from '../../../../lib/startup/setup/write-config.ts'
 import { root, withFolder } from '../../../cli/driver.ts'
@@ -113,7 +113,7 @@ files('the file is 0600, is never overwritten unasked, and no half of it is left
   }),
 )
 
-const answering = (answers: Record<string, unknown>): Session => ({
+const answering = (answers: Record<string, unknown>): SetupSession => ({
   user: 'root@pam',
   close() {},
   call: async (_method, path) => {

@@ -5,7 +5,7 @@ import type { TokenRole } from '../../../../lib/base/config/connections.ts'
 import { AppError } from '../../../../lib/base/errors.ts'
 import { held } from '../../../../lib/cluster/proxmox/rights.ts'
 import { applyPlan } from '../../../../lib/startup/setup/apply-plan.ts'
-import type { Session } from '../../../../lib/startup/setup/first-connection.ts'
+import type { SetupSession } from '../../../../lib/startup/setup/first-connection.ts'
 import {
   type ExistingAccess,
   nothingExists,
@@ -75,7 +75,7 @@ planning(
   'a step that fails names its line and those still to do, and nothing is done twice',
   async () => {
     const called: string[] = []
-    const session: Session = {
+    const session: SetupSession = {
       user: 'root@pam',
       clock: systemClock,
       close() {},

@@ -3,8 +3,8 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { hours, minutes } from '../../../../lib/base/clock.ts'
 import { createLog } from '../../../../lib/base/log.ts'
-import type { Message } from '../../../../lib/incidents/alerts/types.ts'
-import type { Use } from '../../../../lib/workspaces/environments/build/find-use.ts'
+import type { AlertMessage } from '../../../../lib/incidents/alerts/types.ts'
+import type { EnvironmentUse } from '../../../../lib/workspaces/environments/build/find-use.ts'
 import type {
   Environment,
   EnvironmentStore,
@@ -15,7 +15,11 @@ import { settingsOf } from '../../../support/environments.ts'
 
 const leases = suite('leases')
 
-type State = Partial<Environment> & { runs?: boolean; use?: Partial<Use>; wasReplaced?: boolean }
+type State = Partial<Environment> & {
+  runs?: boolean
+  use?: Partial<EnvironmentUse>
+  wasReplaced?: boolean
+}
 
 const open = (given: State) => {
   const clock = fakeClock()
@@ -51,7 +55,7 @@ const open = (given: State) => {
         expire: act('expire'),
         start: act('start'),
         link: (path) => path,
-        tell: ({ subject }: Message) => void told.push(subject),
+        tell: ({ subject }: AlertMessage) => void told.push(subject),
       })
     },
   }

@@ -13,8 +13,8 @@ import {
   parseFrame,
 } from '../../../../lib/workspaces/terminals/protocol.ts'
 import {
-  type ClusterState,
   demandTarget,
+  type TerminalMachines,
   targetsOf,
 } from '../../../../lib/workspaces/terminals/targets.ts'
 import { createTickets } from '../../../../lib/workspaces/terminals/tickets.ts'
@@ -129,7 +129,7 @@ const host = (name: string, ...aliases: string[]) => ({
 words(
   'nodes, containers through their node, and hosts can be opened; a VM without an address cannot',
   () => {
-    const world = calmEvening() as ClusterState
+    const world = calmEvening() as TerminalMachines
     const targets = targetsOf([host('pve'), host('nas')], world)
     assert.ok(targets.some((t) => t.key === 'node/pve' && t.command === undefined))
     assert.ok(targets.some((t) => t.key === 'host/nas'))
@@ -142,7 +142,7 @@ words(
   },
 )
 words('a guest with its own SSH server is reached directly', () => {
-  const world = calmEvening() as ClusterState
+  const world = calmEvening() as TerminalMachines
   const vm = world.guests.find((g) => g.kind === 'qemu' && !g.template)!
   const targets = targetsOf([host('desktop', String(vm.vmid))], world)
   const target = targets.find((t) => t.key === `guest/${vm.vmid}`)
@@ -150,7 +150,7 @@ words('a guest with its own SSH server is reached directly', () => {
   assert.is(target?.command, undefined)
 })
 words('an offline or unknown target is refused with the next step', () => {
-  const world = calmEvening() as ClusterState
+  const world = calmEvening() as TerminalMachines
   const off = { ...world, nodes: world.nodes.map((n) => ({ ...n, reach: 'offline' as const })) }
   assert.throws(() => demandTarget(targetsOf([host('pve')], off), 'node/pve'), /pve is offline/)
   assert.throws(

@@ -63,7 +63,7 @@ export const tags = {
   again: 'and also same what_about how_about others as_well',
 } as const
 
-export type Tag = keyof typeof tags
+export type WordTag = keyof typeof tags
 
 export const en: Language = {
   code: 'en',

@@ -1,6 +1,12 @@
 /** Tells from two readings of a database server which tables have been migrated. Pure. */
 import { hours } from '../../../../base/clock.ts'
-import { type Database, KEYS, type Reading, SAMPLED_ROWS, type Table } from './types.ts'
+import {
+  type Database,
+  type DatabaseTable,
+  type DatabaseTables,
+  KEYS,
+  SAMPLED_ROWS,
+} from './types.ts'
 
 /** An application replaces the rows of its queues and sessions as it works. A habit ends before the next nightly update. */
 const HABIT_MS = hours(12)
@@ -8,18 +14,19 @@ const HABIT_MS = hours(12)
 /** Some applications create and drop tables as they work, so the list of changes needs an end. */
 const MOST_CHANGES = 500
 
-const hasSameRow = (was: Table, is: Table): boolean => was.rows.some((row) => is.rows.includes(row))
+const hasSameRow = (was: DatabaseTable, is: DatabaseTable): boolean =>
+  was.rows.some((row) => is.rows.includes(row))
 
 /** A group of keys is sampled by its lowest checksums, so new keys push out old ones that still exist. */
-const listGone = (was: Table, is: Table): string[] => {
+const listGone = (was: DatabaseTable, is: DatabaseTable): string[] => {
   const highest = is.columns === KEYS ? is.rows[SAMPLED_ROWS - 1] : undefined
   return was.rows.filter((row) => !is.rows.includes(row) && (!highest || row < highest))
 }
 
-const isRewritten = (was: Table, is: Table): boolean =>
+const isRewritten = (was: DatabaseTable, is: DatabaseTable): boolean =>
   listGone(was, is).length > 0 && !hasSameRow(was, is)
 
-const dateEdits = (was: Table, is: Table, at: number): Table => {
+const dateEdits = (was: DatabaseTable, is: DatabaseTable, at: number): DatabaseTable => {
   const { rewrittenAt, editedAt, oddlyEditedAt } = was
   const isUnchanged = listGone(was, is).length === 0 && (!was.rows[0] || hasSameRow(was, is))
   if (isUnchanged) return { ...is, rewrittenAt, editedAt, oddlyEditedAt }
@@ -30,7 +37,7 @@ const dateEdits = (was: Table, is: Table, at: number): Table => {
 /** A new table is a migration only with rows, which may have left another table beyond its first rows. */
 const compareDatabase = (
   known: Database | undefined,
-  present: Record<string, Table>,
+  present: Record<string, DatabaseTable>,
   at: number,
 ): Database => {
   const [tables, changes] = [{ ...present }, [...(known?.changes ?? [])]]
@@ -59,7 +66,7 @@ const compareDatabase = (
 /** Returns the databases as the reading at `at` (ms) has found them. One that is gone stays, without tables. */
 export const addReading = (
   known: Record<string, Database>,
-  reading: Reading,
+  reading: DatabaseTables,
   at: number,
 ): Record<string, Database> =>
   Object.fromEntries(

@@ -3,31 +3,34 @@ import type { Clock } from '../../../../base/clock.ts'
 import { nameOf } from '../../../../base/sanitize.ts'
 import { type Machine, machineKey } from '../../../machine.ts'
 import { listMachines, nameMachine } from '../../../state/machines.ts'
-import type { Span } from '../../types.ts'
+import type { TimeSpan } from '../../types.ts'
 import type { VersionStore } from '../../version-store.ts'
 import type { Loss } from '../types.ts'
 import { findEdited, findMigrated } from './compare.ts'
 import { readServer } from './reading.ts'
 import {
-  type Client,
+  type DatabaseClient,
+  type DatabaseNetwork,
+  type DatabaseServer,
   findDatabases,
   findWords,
   isBeside,
   listUnknownServers,
-  type Network,
-  type Server,
-  type Unread,
+  type UnreadServer,
 } from './users.ts'
 
-export type Site = Network & { clock: Pick<Clock, 'now'>; changes: { versions: VersionStore } }
+export type DatabaseSite = DatabaseNetwork & {
+  clock: Pick<Clock, 'now'>
+  changes: { versions: VersionStore }
+}
 
 /** `hasWorked`: the newer version has served people, so the rows that it has written are their work. */
-export type Updated = Client & { hasWorked: boolean }
+export type Updated = DatabaseClient & { hasWorked: boolean }
 
-export type Migrations = { loss: Loss | undefined; unread: Unread[] }
+export type Migrations = { loss: Loss | undefined; unread: UnreadServer[] }
 
 /** The servers on other machines come first, because no snapshot of `machine` undoes what is found there. */
-export const listServers = (site: Site, machine: Machine): Server[] =>
+export const listServers = (site: DatabaseSite, machine: Machine): DatabaseServer[] =>
   listMachines(site.cluster.snapshot())
     .flatMap((host) =>
       site.changes.versions.serversOf(machineKey(host)).map((record) => ({ host, record })),
@@ -36,12 +39,12 @@ export const listServers = (site: Site, machine: Machine): Server[] =>
 
 /** The span is that of the update (ms). */
 export const inspectTables = async (
-  site: Site,
+  site: DatabaseSite,
   clients: readonly Updated[],
-  { earliest, latest }: Span,
-  servers: readonly Server[],
+  { earliest, latest }: TimeSpan,
+  servers: readonly DatabaseServer[],
 ): Promise<Migrations> => {
-  const uses: [Updated, Map<Server, string[]>][] = []
+  const uses: [Updated, Map<DatabaseServer, string[]>][] = []
   let isSilent = false
   for (const client of clients) {
     // A machine that has not answered once would keep each further service waiting too.

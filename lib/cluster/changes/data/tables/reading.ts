@@ -1,19 +1,19 @@
 /** Asks a machine for the tables of a database server, and keeps the record of that server. */
 import { seconds } from '../../../../base/clock.ts'
 import { hasEnded, runOn } from '../../../machine.ts'
-import type { Reach } from '../listing.ts'
+import type { MachineAccess } from '../listing.ts'
 import { addReading } from './compare.ts'
 import { QUESTIONS, READ_TABLES } from './scripts.ts'
-import type { Reading, ServerRecord, Table } from './types.ts'
+import type { DatabaseTable, DatabaseTables, ServerRecord } from './types.ts'
 
 /** The client of MariaDB puts a tab between two fields. */
 const LINE = /^(?:database (.{1,64})|table (\w{1,10})\s([\w,]{1,200}|-)\s(.{1,200}))$/gm
 
 /** Returns undefined unless the script has read every table. */
-export const parseReading = (output: string): Reading | undefined => {
+export const parseReading = (output: string): DatabaseTables | undefined => {
   if (!hasEnded(output)) return undefined
-  const databases = new Map<string, [string, Table][]>()
-  let tables: [string, Table][] = []
+  const databases = new Map<string, [string, DatabaseTable][]>()
+  let tables: [string, DatabaseTable][] = []
   for (const [, database, columns = '', rows = '', name = ''] of output.matchAll(LINE)) {
     if (database === undefined) tables.push([name, { columns, rows: rows.match(/\w+/g) ?? [] }])
     else {
@@ -26,7 +26,7 @@ export const parseReading = (output: string): Reading | undefined => {
 
 /** `record` has the new reading. It is missing if the server is busy or does not let Jarvis in, and if it `isDown`. */
 export const readServer = async (
-  { ssh, machine }: Reach,
+  { ssh, machine }: MachineAccess,
   known: ServerRecord,
   now: () => number,
 ): Promise<{ record?: ServerRecord; isDown?: boolean }> => {

@@ -1,5 +1,5 @@
 /** Tells which databases of which servers, on any machine, a service uses. */
-import type { Connection, Inside, Owner } from '../../../inside/types.ts'
+import type { Connection, Inside, ServiceOwner } from '../../../inside/types.ts'
 import { hasEnded, type Machine, machineKey, runOn } from '../../../machine.ts'
 import {
   findAddress,
@@ -9,13 +9,13 @@ import {
 } from '../../../state/machines.ts'
 import { isFileOf } from '../../services/compare.ts'
 import type { ServiceState, Survey } from '../../services/types.ts'
-import type { Reach } from '../listing.ts'
+import type { MachineAccess } from '../listing.ts'
 import { FIND_WORDS } from './scripts.ts'
 import type { ServerRecord } from './types.ts'
 
-type Application = { id: string; services: readonly Owner[]; needs: readonly string[] }
+type Application = { id: string; services: readonly ServiceOwner[]; needs: readonly string[] }
 
-export type Network = Pick<Reach, 'ssh'> & {
+export type DatabaseNetwork = Pick<MachineAccess, 'ssh'> & {
   cluster: { snapshot(): Machines }
   changes: { surveyOf(machine: string): Survey | undefined }
   insideOf(machine: string): Inside | undefined
@@ -25,26 +25,28 @@ export type Network = Pick<Reach, 'ssh'> & {
   bindTargetsOf(vmid: number): readonly string[]
 }
 
-export type Client = { machine: Machine; service: ServiceState }
-export type Server = { host: MachineState; record: ServerRecord }
+export type DatabaseClient = { machine: Machine; service: ServiceState }
+export type DatabaseServer = { host: MachineState; record: ServerRecord }
 
-export const isBeside = ({ machine }: Pick<Client, 'machine'>, { host }: Server): boolean =>
-  machineKey(machine) === machineKey(host)
+export const isBeside = (
+  { machine }: Pick<DatabaseClient, 'machine'>,
+  { host }: DatabaseServer,
+): boolean => machineKey(machine) === machineKey(host)
 
-const listHostWords = (site: Network, { host }: Server): string[] =>
+const listHostWords = (site: DatabaseNetwork, { host }: DatabaseServer): string[] =>
   [host.name, findAddress(host, site)].flatMap((word) => word || [])
 
 /** PostgreSQL has an empty database `postgres`, which many settings name as their user or driver. */
-const listNames = ({ record }: Server): string[] =>
+const listNames = ({ record }: DatabaseServer): string[] =>
   Object.entries(record.databases ?? {})
     .filter(([, { tables, changes }]) => Object.keys(tables).length > 0 || changes?.length)
     .map(([name]) => name)
 
 /** Returns the databases and hosts of `servers` that the client names, or undefined if its settings cannot be read. */
 export const findWords = async (
-  site: Network,
-  { machine, service }: Client,
-  servers: readonly Server[],
+  site: DatabaseNetwork,
+  { machine, service }: DatabaseClient,
+  servers: readonly DatabaseServer[],
 ): Promise<Set<string> | undefined> => {
   if (servers.length === 0) return new Set()
   const words = servers.flatMap((one) => [...listNames(one), ...listHostWords(site, one)])
@@ -68,7 +70,11 @@ export const findWords = async (
 type Tie = { isSure: boolean; isPossible: boolean }
 
 /** Two containers reach each other only in a common network. */
-const tieBeside = (site: Network, { machine, service }: Client, { record }: Server): Tie => {
+const tieBeside = (
+  site: DatabaseNetwork,
+  { machine, service }: DatabaseClient,
+  { record }: DatabaseServer,
+): Tie => {
   const key = machineKey(machine)
   const [own, other] = [service, record].map(({ name }) =>
     site.applicationsOf(key).find(({ services }) => services.some((one) => one.name === name)),
@@ -87,9 +93,9 @@ const tieBeside = (site: Network, { machine, service }: Client, { record }: Serv
 
 /** A brief connection is seen without its service, and so is that of each container of a machine. */
 const tieAcross = (
-  site: Network,
-  { machine, service }: Client,
-  server: Server,
+  site: DatabaseNetwork,
+  { machine, service }: DatabaseClient,
+  server: DatabaseServer,
   words: ReadonlySet<string> | undefined,
 ): Tie => {
   const [key, hostKey] = [machineKey(machine), machineKey(server.host)]
@@ -125,12 +131,12 @@ const tieAcross = (
  * Without `words`, its settings could not be read, so each connection of its machine counts.
  */
 export const findDatabases = (
-  site: Network,
-  client: Client,
-  servers: readonly Server[],
+  site: DatabaseNetwork,
+  client: DatabaseClient,
+  servers: readonly DatabaseServer[],
   words: ReadonlySet<string> | undefined,
-): Map<Server, string[]> => {
-  const used = new Map<Server, string[]>()
+): Map<DatabaseServer, string[]> => {
+  const used = new Map<DatabaseServer, string[]>()
   for (const server of servers) {
     const { isSure, isPossible } = isBeside(client, server)
       ? tieBeside(site, client, server)
@@ -146,14 +152,14 @@ export const findDatabases = (
 const SERVER_PORTS = [1433, 3306, 5432, 27_017]
 
 /** Jarvis cannot compare this server with its state before an update. A rollback of the client does not reach one `isElsewhere`. */
-export type Unread = { name: string; isElsewhere: boolean }
+export type UnreadServer = { name: string; isElsewhere: boolean }
 
 /** Lists the database servers that a unit connects to and that Jarvis has no record of, such as one on a NAS. */
 export const listUnknownServers = (
-  site: Network,
-  { machine, service }: Client,
-  servers: readonly Server[],
-): Unread[] =>
+  site: DatabaseNetwork,
+  { machine, service }: DatabaseClient,
+  servers: readonly DatabaseServer[],
+): UnreadServer[] =>
   site
     .connectionsOf(machineKey(machine))
     .filter(({ direction, port }) => direction === 'to' && SERVER_PORTS.includes(port))
