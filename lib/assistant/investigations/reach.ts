@@ -7,7 +7,7 @@ import { isServiceOutage } from '../../base/sentences/problem.ts'
 import type { SiteId } from '../../base/sites.ts'
 import { machineKey, runOn } from '../../cluster/machine.ts'
 import { findAddress, listMachines } from '../../cluster/state/machines.ts'
-import { runsIn } from '../../jobs/judge/cure.ts'
+import { runsIn } from '../../jobs/judge/goal.ts'
 import { guestKey } from '../../jobs/steps/holds.ts'
 import type { JobSite } from '../../jobs/steps/types.ts'
 import {

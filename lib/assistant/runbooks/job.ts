@@ -100,7 +100,7 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<Input> => 
     const found = clock.now() - options.jobs.find(job)!.startedAt < FOUND_MS ? before : NOTHING
     const isImpatient = (): boolean => hasMovedOn() || isLate()
     const verdict = await patiently({ clock, signal, limitMs: STARTING_MS }, () =>
-      awaitVerdict(site, step, ref, found, { cure, holdsMs, isImpatient }),
+      awaitVerdict(site, step, ref, found, { goal: cure, holdsMs, isImpatient }),
     )
     const look = site.lookAgain(machineKey(ref))
     if (verdict.is === 'works' || hasMovedOn()) return verdict.is === 'works'

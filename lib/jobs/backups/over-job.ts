@@ -90,8 +90,8 @@ const requireWorking = async (
     .flatMap(({ services }) => services.filter(({ kind }) => kind === 'unit'))
     .map(({ name }) => name)
   const before = { ...NOTHING, units, containers: started.running ?? [] }
-  const cure = { services: [], checks, dependants: [], wasDown: true }
-  const verdict = await awaitVerdict(site, step, ref, before, { cure, hasBooted: true })
+  const goal = { services: [], checks, dependants: [], wasDown: true }
+  const verdict = await awaitVerdict(site, step, ref, before, { goal, hasBooted: true })
   if (verdict.is === 'works') return checks.length
   const text = `After the restore, ${verdict.text}. ${started.text}`.trim()
   if (verdict.is === 'broken') throw new AppError('failed', text, { code: 'bad-backup' })

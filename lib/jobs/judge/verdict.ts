@@ -9,7 +9,6 @@ import { isRunning } from '../steps/power.ts'
 import { START } from '../steps/start-containers.ts'
 import type { JobSite, Step } from '../steps/types.ts'
 import { watchContainers } from './container-health.ts'
-import { addGoal, faultsOfGoal, type Goal, isAnySilent, weighFault } from './cure.ts'
 import {
   decidingKind,
   describeFaults,
@@ -19,6 +18,7 @@ import {
   faultsOfChecks,
   faultsOfLostChecks,
 } from './faults.ts'
+import { addGoal, faultsOfGoal, type Goal, isAnySilent, weighFault } from './goal.ts'
 import { findVanished, type Health, inspect, look, readRestarts, runChecks } from './health.ts'
 import { watchRestarts } from './unit-restarts.ts'
 
@@ -56,16 +56,16 @@ const watchFaults = (
   step: Pick<Step, 'signal'>,
   ref: Machine,
   before: Health,
-  cure?: Goal,
+  goal?: Goal,
 ) => {
   const judgeContainers = watchContainers(before.containers, before.inspected)
   const judgeRestarts = watchRestarts(
     before.restarts,
-    cure?.services.map(({ name }) => name),
+    goal?.services.map(({ name }) => name),
   )
-  const needsLook = !cure || before.units.length + before.containers.length > 0
-  const named = [...(cure?.dependants ?? []), ...(cure?.rest?.checks ?? [])]
-  const awaited = new Set([...(cure?.checks ?? []), ...named])
+  const needsLook = !goal || before.units.length + before.containers.length > 0
+  const named = [...(goal?.dependants ?? []), ...(goal?.rest?.checks ?? [])]
+  const awaited = new Set([...(goal?.checks ?? []), ...named])
   return async (): Promise<Fault[]> => {
     const [inside, checks] = await Promise.all([
       needsLook ? look(site, step, ref) : undefined,
@@ -86,7 +86,7 @@ const watchFaults = (
       if (runs && !needsLook) return ofChecks
       return [...(runs ? ofChecks : []), UNSEEN]
     }
-    const restarts = (before.restarts || cure) && (await readRestarts(site, step, ref))
+    const restarts = (before.restarts || goal) && (await readRestarts(site, step, ref))
     const inspected = inside.containers && (await inspect(site, step, ref, inside))
     const at = site.clock.monotonic()
     const faults = faultsInside(inside, before, judgeRestarts(restarts, at))
@@ -96,11 +96,11 @@ const watchFaults = (
       const kind = inside.incomplete?.includes('containers') ? 'unseen' : seen
       faults.push({ text: fault.text, kind, of: fault.name, hasAnswered: fault.isUnhealthy })
     }
-    for (const fault of cure ? faultsOfGoal(inside, cure) : [])
+    for (const fault of goal ? faultsOfGoal(inside, goal) : [])
       if (!faults.some(({ of }) => of === fault.of)) faults.push(fault)
     for (const name of await findVanished(site, step, ref, before, inside))
       faults.push({ text: `${nameOf(name)} no longer exists`, kind: 'broken' })
-    const mayBeStarting = cure && isAnySilent(inside, cure)
+    const mayBeStarting = goal && isAnySilent(inside, goal)
     faults.push(...ofChecks.map((fault) => ({ ...fault, mayBeStarting })))
     // A fault of something else does not matter while the guest works.
     return faults.every(({ kind, isOwnCheck }) => kind === 'elsewhere' && !isOwnCheck) ? [] : faults
@@ -166,7 +166,7 @@ const pauseAfter = (waitedMs: number): number =>
 
 type Options = {
   /** An update cures nothing, and only has to keep what worked. */
-  cure?: Goal | undefined
+  goal?: Goal | undefined
   hasBooted?: boolean | undefined
   hasNewDocker?: boolean | undefined
   holdsMs?: number | undefined
@@ -176,13 +176,13 @@ type Options = {
   hasOtherError?(): Promise<boolean>
 }
 
-export const chooseHold = (cure: Goal | undefined): number => {
-  if (!cure) return HOLDS_MS
-  return cure.services.some(({ ports }) => ports) ? LASTS_MS : CURES_MS
+export const chooseHold = (goal: Goal | undefined): number => {
+  if (!goal) return HOLDS_MS
+  return goal.services.some(({ ports }) => ports) ? LASTS_MS : CURES_MS
 }
 
 /**
- * Answers "works" once the cure and all that worked `before` have held for `holdsMs`. Throws `busy` while the guest
+ * Answers "works" once the goal and all that worked `before` have held for `holdsMs`. Throws `busy` while the guest
  * is locked, and `unreachable` if it cannot be seen after an update, so that the step is repeated.
  */
 export const awaitVerdict = async (
@@ -191,16 +191,16 @@ export const awaitVerdict = async (
   ref: Machine,
   before: Health,
   {
-    cure,
+    goal,
     hasBooted,
     hasNewDocker,
-    holdsMs = chooseHold(cure),
+    holdsMs = chooseHold(goal),
     isImpatient,
     hasOtherError,
   }: Options = {},
 ): Promise<Verdict> => {
   const { clock } = site
-  const findFaults = watchFaults(site, step, ref, cure ? addGoal(before, cure) : before, cure)
+  const findFaults = watchFaults(site, step, ref, goal ? addGoal(before, goal) : before, goal)
   const began = clock.monotonic()
   /** For how long each kind has decided so far. */
   const spentMs = new Map<FaultKind, number>()
@@ -222,20 +222,20 @@ export const awaitVerdict = async (
     const hasApi = ref.kind !== 'node' && !site.cluster.guest(ref.vmid)?.isSeenBySsh
     const lock = hasApi && (await site.proxmox.guests.status(ref)).lock
     if (lock) throw new AppError('busy', `${ref.vmid} is locked (${harmless(lock, 40)}).`)
-    if (kind === 'unseen' && !cure)
+    if (kind === 'unseen' && !goal)
       throw new AppError('unreachable', `Whether ${ref.vmid} works is unknown: ${text}.`, {
         next: 'Look at the guest, then retry this step.',
       })
     // A service that has failed without its database may stay down when that is back.
     const doubt = DOUBTS[spentMs.has('elsewhere') ? 'elsewhere' : kind]
     if (doubt) return { is: 'unsure', text, doubt }
-    const hasGotFurther = cure?.isLocal && (await hasOtherError?.())
+    const hasGotFurther = goal?.isLocal && (await hasOtherError?.())
     return hasGotFurther ? { is: 'unsure', text, doubt: OTHER_ERROR } : { is: 'broken', text }
   }
 
   const weigh = (fault: Fault): Fault => {
-    const kind = cure ? weighFault(fault, before, cure) : fault.kind
-    const isTouched = !cure || cure.services.some(({ name }) => name === fault.of)
+    const kind = goal ? weighFault(fault, before, goal) : fault.kind
+    const isTouched = !goal || goal.services.some(({ name }) => name === fault.of)
     // A service that has not run since the change was stopped by the change itself.
     return { ...fault, kind: kind === 'stopped' && isTouched && !hasWorked ? 'broken' : kind }
   }

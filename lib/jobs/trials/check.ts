@@ -1,7 +1,7 @@
 /** Tells the judge what a trial has found, and what it is meant to cure. */
 
 import { seconds } from '../../base/clock.ts'
-import type { Goal } from '../judge/cure.ts'
+import type { Goal } from '../judge/goal.ts'
 import { type Health, leaveOut, NOTHING, readChecks, readHealth } from '../judge/health.ts'
 import { awaitVerdict, chooseHold, PROVES_MS, type Verdict } from '../judge/verdict.ts'
 import { recall } from '../steps/step.ts'
@@ -33,12 +33,12 @@ export const readFound = async (
 /** A plain start gets this long, because the outage goes on meanwhile. */
 const PLAIN_START_MS = seconds(20)
 
-export const worksUnchanged = async (run: TrialRun, cure: Goal): Promise<boolean> => {
+export const worksUnchanged = async (run: TrialRun, goal: Goal): Promise<boolean> => {
   const { site, step, guest } = run
-  await startFallen(run, cure.services)
-  const until = site.clock.monotonic() + (cure.wasDown ? PLAIN_START_MS : 0)
+  await startFallen(run, goal.services)
+  const until = site.clock.monotonic() + (goal.wasDown ? PLAIN_START_MS : 0)
   const isImpatient = (): boolean => site.clock.monotonic() >= until
-  return (await awaitVerdict(site, step, guest.ref, NOTHING, { cure, isImpatient })).is === 'works'
+  return (await awaitVerdict(site, step, guest.ref, NOTHING, { goal, isImpatient })).is === 'works'
 }
 
 export const judgeTrial = async (
@@ -50,7 +50,7 @@ export const judgeTrial = async (
   const { starts } = input
   const at = recall<number>(step, START, 'at') ?? input.at
   const orphans = recall<string[]>(step, START, 'orphans') ?? []
-  // A job of 0.5.0 has noted only the checks that passed, and has them in its cure.
+  // A job of 0.5.0 has noted only the checks that passed, and has them in its goal.
   const before = leaveOut(recall<Health>(step, KEEP, FOUND) ?? NOTHING, orphans)
   const services = expected.services.filter(({ name }) => !orphans.includes(name))
   // Only a check can tell that the successor of a renamed container works.
@@ -59,20 +59,20 @@ export const judgeTrial = async (
     ...toOwner(name),
     ports: [],
   }))
-  const cure = { ...expected, services: [...known, ...added] }
+  const goal = { ...expected, services: [...known, ...added] }
   const hasOtherError = async (): Promise<boolean> => {
     const former = recall<string[]>(step, KEEP, FORMER_ERRORS) ?? []
-    await keepNewError(run, cure, at)
-    const present = identifyErrors(run, cure, at)
+    await keepNewError(run, goal, at)
+    const present = identifyErrors(run, goal, at)
     return (
       former.some((one) => !present.includes(one)) && present.some((one) => !former.includes(one))
     )
   }
   const until = site.clock.monotonic() + CONFIRMS_WITHIN_MS
   const verdict = await awaitVerdict(site, step, guest.ref, before, {
-    cure,
+    goal,
     holdsMs: Math.max(
-      chooseHold(cure),
+      chooseHold(goal),
       hasKind(input, 'versions', 'old-images', 'deleted', 'home-assistant') ? PROVES_MS : 0,
     ),
     hasOtherError,
@@ -80,6 +80,6 @@ export const judgeTrial = async (
     hasBooted: input.boots,
     hasNewDocker: starts.some(({ name }) => name === 'docker.service'),
   })
-  if (verdict.is !== 'works') await keepNewError(run, cure, at)
+  if (verdict.is !== 'works') await keepNewError(run, goal, at)
   return judgeData(run, verdict)
 }

@@ -2,7 +2,7 @@
 import { minutes } from '../../base/clock.ts'
 import type { ServiceOwner } from '../../cluster/inside/types.ts'
 import { machineKey } from '../../cluster/machine.ts'
-import { type Goal, hasFailedIn, planGoal } from '../judge/cure.ts'
+import { type Goal, hasFailedIn, planGoal } from '../judge/goal.ts'
 import { canJudge } from '../judge/health.ts'
 import { listServicesOf } from './edits/access.ts'
 import { refuse } from './run.ts'

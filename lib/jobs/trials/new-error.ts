@@ -5,7 +5,7 @@ import { machineKey } from '../../cluster/machine.ts'
 import { findError, type ServiceError } from '../../incidents/diagnosis/errors/decisive-line.ts'
 import { examinedIn } from '../../incidents/diagnosis/evidence/target.ts'
 import type { Jobs } from '../jobs.ts'
-import type { Goal } from '../judge/cure.ts'
+import type { Goal } from '../judge/goal.ts'
 import { once } from '../steps/step.ts'
 import { CHECK, type TrialPlace, type TrialRun } from './types.ts'
 
@@ -28,10 +28,10 @@ const listErrors = (
 /** Returns ids for the words of the errors, because a log may repeat a password. Numbers differ from run to run. */
 export const identifyErrors = (
   run: TrialPlace,
-  cure: Pick<Goal, 'services'>,
+  goal: Pick<Goal, 'services'>,
   since = 0,
 ): string[] => {
-  const text = listErrors(run, cure, since)
+  const text = listErrors(run, goal, since)
     .flatMap(({ lines, around = [] }) => lines.concat(around))
     .join(' ')
   return [...new Set(text.match(/\b[a-z_]{3,}\b/gi))].map(run.site.changes.copies.identify)
@@ -62,11 +62,11 @@ export const awaitLogs = async (
 }
 
 /** `since`: when the change was made (ms). */
-export const keepNewError = (run: TrialRun, cure: Goal, since: number): Promise<string[]> =>
+export const keepNewError = (run: TrialRun, goal: Goal, since: number): Promise<string[]> =>
   once(run.step, NAME, async () => {
     await run.site.lookAgain(machineKey(run.guest.ref))
-    await awaitLogs(run, cure, since)
-    return listErrors(run, cure, since).flatMap(({ lines }) => lines)
+    await awaitLogs(run, goal, since)
+    return listErrors(run, goal, since).flatMap(({ lines }) => lines)
   })
 
 /** These lines come from a log, so they are not for viewers. */

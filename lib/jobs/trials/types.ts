@@ -8,7 +8,7 @@ import type { ServiceOwner } from '../../cluster/inside/types.ts'
 import type { Machine } from '../../cluster/machine.ts'
 import type { Backup } from '../backups/plan.ts'
 import type { Jobs } from '../jobs.ts'
-import type { Goal } from '../judge/cure.ts'
+import type { Goal } from '../judge/goal.ts'
 import type { Verdict } from '../judge/verdict.ts'
 import type { Room } from '../steps/guard.ts'
 import type { ApprovedGuest, GuestMark } from '../steps/guest-mark.ts'
@@ -194,7 +194,7 @@ export type TrialInput = InSite & {
   starts: ServiceStart[]
   removes?: string[]
   going?: DataRollback | undefined
-  /** A guest that stays off has no cure, and is not judged. */
+  /** A guest that stays off has no goal, and is not judged. */
   expected?: Goal | undefined
   /** Jarvis cannot look into the guest before the change. */
   isBlind?: boolean

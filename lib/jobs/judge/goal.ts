@@ -13,7 +13,7 @@ import { describeSymptom, type Fault, type FaultKind } from './faults.ts'
 import { FIRST_RANDOM_PORT, type Health, leaveOut } from './health.ts'
 import { relatedChecks } from './related-checks.ts'
 
-/** Jobs store their cure. Those of 0.5.0 lack its optional fields. */
+/** Jobs store their goal. Those of 0.5.0 lack its optional fields. */
 export type Goal = {
   /** These services must run. `ports` is set for a service without a check. */
   services: (ServiceOwner & { ports?: readonly number[] | undefined })[]
@@ -54,7 +54,7 @@ type Repaired = {
   wasDown: boolean
 }
 
-/** Plans by what Jarvis has last seen. Without services, the cure is that of the failing checks. */
+/** Plans by what Jarvis has last seen. Without services, the goal is that of the failing checks. */
 export const planGoal = (site: JobSite, ref: Machine, repaired: Repaired): Required<Goal> => {
   const { services, meant = services, failing, wasDown } = repaired
   const inside = site.insideOf(machineKey(ref))
@@ -106,12 +106,12 @@ export const planGoal = (site: JobSite, ref: Machine, repaired: Repaired): Requi
 }
 
 /** Returns all that has to work. What a repaired service showed before, such as a mistyped port, does not count. */
-export const addGoal = (before: Health, cure: Goal): Health => {
-  const { services, checks, dependants, rest = { services: [], checks: [] } } = cure
+export const addGoal = (before: Health, goal: Goal): Health => {
+  const { services, checks, dependants, rest = { services: [], checks: [] } } = goal
   const all = [...services, ...rest.services]
   const wanted = leaveOut(
     before,
-    (cure.wasDown ? all : services).map(({ name }) => name),
+    (goal.wasDown ? all : services).map(({ name }) => name),
   )
   const listNames = (kind: ServiceOwner['kind'], others: readonly string[]): string[] => [
     ...new Set([...others, ...all.filter((one) => one.kind === kind).map(({ name }) => name)]),
@@ -166,24 +166,24 @@ export const isAnySilent = (inside: Inside, { services }: Goal): boolean => {
  * An undo would bring the first fault back, so a repair that has got further is never called broken for a wrong
  * answer. Where it has got no further, only signs of a start are worth a long wait.
  */
-export const weighFault = (fault: Fault, before: Health, cure: Goal): FaultKind => {
+export const weighFault = (fault: Fault, before: Health, goal: Goal): FaultKind => {
   const { kind, of = '', symptom } = fault
   if (kind === 'starting' || kind === 'unchecked' || kind === 'unseen') return kind
   const isCheck = symptom !== undefined
   const hasWorked = isCheck
     ? before.checks.includes(of)
-    : !cure.wasDown && [...before.units, ...before.containers].includes(of)
-  const isRepaired = isCheck ? cure.checks.includes(of) : hasName(cure.services, of)
-  const isOfRest = isCheck ? cure.rest?.checks.includes(of) : hasName(cure.rest?.services ?? [], of)
-  const isDependant = isCheck && cure.dependants.includes(of)
+    : !goal.wasDown && [...before.units, ...before.containers].includes(of)
+  const isRepaired = isCheck ? goal.checks.includes(of) : hasName(goal.services, of)
+  const isOfRest = isCheck ? goal.rest?.checks.includes(of) : hasName(goal.rest?.services ?? [], of)
+  const isDependant = isCheck && goal.dependants.includes(of)
   const hasGotFurther =
-    cure.wasDown || fault.mayBeStarting || (isCheck && (cure.symptoms?.[of] ?? symptom) !== symptom)
-  const hadFailed = cure.wasDown || Object.keys(cure.symptoms ?? {}).length > 0
+    goal.wasDown || fault.mayBeStarting || (isCheck && (goal.symptoms?.[of] ?? symptom) !== symptom)
+  const hadFailed = goal.wasDown || Object.keys(goal.symptoms ?? {}).length > 0
   const isNeighbour = !isRepaired && !isOfRest && !isDependant && kind !== 'elsewhere'
   // The undo would certainly bring the outage back, for a fault that the change has hardly caused.
-  if (isNeighbour && cure.isLocal && hadFailed) return 'further'
+  if (isNeighbour && goal.isLocal && hadFailed) return 'further'
   if (!hasWorked) {
-    if (isOfRest || (isDependant && cure.wasDown)) return 'further'
+    if (isOfRest || (isDependant && goal.wasDown)) return 'further'
     const answersWrongly = fault.hasAnswered || (isCheck && kind === 'broken')
     if (isRepaired && hasGotFurther) return answersWrongly ? 'further' : kind
     if ((isRepaired || isDependant) && kind === 'elsewhere') return 'lasting'
