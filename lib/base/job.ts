@@ -1,4 +1,4 @@
-/** A job as it is stored and shown. lib/jobs/ runs it. Times are in ms since 1970. */
+/** The stored record of a job. lib/jobs/ runs it. Times are in ms since 1970. */
 
 import type { Requester } from './requester.ts'
 import type { JobFacts } from './sentences/facts.ts'
