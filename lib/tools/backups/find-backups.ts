@@ -10,7 +10,6 @@ import { outcomeOf } from '../../jobs/backups/retention.ts'
 import { refusal, type ToolContext } from '../define-tool.ts'
 import { storageInput } from '../guests/backup.ts'
 import { type FoundBackup, type GuestOnNode, listOnAllNodes, listOnNode } from '../guests/impact.ts'
-import { OPERATOR_CHANGE } from '../presets.ts'
 import { clusterJobsOf } from '../start-job.ts'
 
 export const backupInput = z
@@ -46,8 +45,6 @@ export const requireChecks = (skip: readonly string[], names: readonly string[])
     `Active checks: ${harmless(names.join(', '), 300) || 'none'}.`,
   )
 }
-
-export const LEAVES_GUEST_ALONE = { taint: 'if suspicious', ...OPERATOR_CHANGE } as const
 
 const backupOf = ({ volid, ctime = 0, size = 0, node }: FoundBackup): Backup => ({
   node,

@@ -6,6 +6,7 @@ import type { TierRule } from '../../safety/tiers.ts'
 import { defineActionTool, type PreparedAction } from '../define-tool.ts'
 import { keyOfArgs, machineInput } from '../inside/machine-input.ts'
 import { unitInput } from '../inside/unit-restart.ts'
+import { ADMIN_CHANGE } from '../presets.ts'
 import { pathInput } from './file-read.ts'
 import { type PreparedChange, prepareChange } from './prepare.ts'
 import { prepareSettings } from './prepare-settings.ts'
@@ -29,11 +30,7 @@ export const changeRevert = defineActionTool({
       reason: 'neither step undoes what somebody has done',
     },
     taint: 'always',
-    approver: 'admin',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: false,
+    ...ADMIN_CHANGE,
     exemptions: ['asking at level 3'],
   },
   words: {

@@ -14,9 +14,9 @@ import { refuseLoss } from '../../jobs/trials/versions/data.ts'
 import { describeGoingBack, whyNotOldImages } from '../../jobs/updates/images/old-images.ts'
 import type { PendingImage } from '../../jobs/updates/images/types.ts'
 import { keepsOldImages } from '../../jobs/updates/probation/store.ts'
-import { LEAVES_GUEST_ALONE } from '../backups/find-backups.ts'
 import { defineActionTool, refusal } from '../define-tool.ts'
 import { guestTarget, requireOperateRole, vmidInput } from '../guests/target.ts'
+import { ADMIN_CHANGE } from '../presets.ts'
 import { clusterJobsOf, startsJob } from '../start-job.ts'
 
 /** `sha256:` and twelve digits, as Docker shortens ids. */
@@ -32,13 +32,13 @@ export const guestUpdateRevert = defineActionTool({
   isSuperseded: true,
   proof: 'the job runs; it ends when the old images run and the checks pass',
   rules: {
-    ...LEAVES_GUEST_ALONE,
     tier: {
       lowest: 'RED',
       highest: 'RED',
       reason: 'an old version meets data that the new one may have migrated',
     },
-    approver: 'admin',
+    taint: 'if suspicious',
+    ...ADMIN_CHANGE,
   },
   words: {
     action: 'Revert to the old images of {label}',
