@@ -13,12 +13,18 @@ export type TopicWords = {
   weak?: string
   /** Words of other topics that may stand beside its own: `cpu` in "cpu temperature". */
   beside?: string
+  /** Without a model, it answers each message that matches, in lower case, also one with a condition. */
+  claims?: RegExp
+  /** The answer has text written by others, such as errors of tasks. */
+  tainted?: true
 }
 
 /** A topic that a read-only tool answers. */
 export type ToolTopic = TopicWords & {
   /** What the tool takes: `node` is asked for each node if none is named. */
   of: readonly ('node' | 'guest' | 'site' | 'jarvis')[]
+  /** A question that names no object is left to other topics. */
+  needsName?: true
   /** Where it is shown for all objects. */
   page: string
   /** Further arguments of the call. */
@@ -31,6 +37,4 @@ export type ToolTopic = TopicWords & {
 export type PanelTopic = Omit<TopicWords, 'title'> & {
   /** It also answers a question about one node. */
   listsNodes?: true
-  /** It has text written by others. */
-  tainted?: true
 }

@@ -4,7 +4,7 @@ import { readFileConsent } from '../../lib/assistant/llm/file-consent.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { mayReadLogs } from '../../lib/base/mask/log-access.ts'
 import type { Requester } from '../../lib/base/requester.ts'
-import { disarmed } from '../../lib/base/sanitize.ts'
+import { disarmed, nameOf } from '../../lib/base/sanitize.ts'
 import { refIn, splitKey } from '../../lib/base/sites.ts'
 import { readNewError } from '../../lib/jobs/trials/new-error.ts'
 import type { ReadResult } from '../../lib/tools/define-tool.ts'
@@ -67,8 +67,10 @@ export const createPages = (app: RouteServices): Pages => ({
   },
   async readBackups(site, vmid, { caller }) {
     const page = await buildGuestBackups(app, refIn(site, vmid), caller.scope)
+    const text = guestBackupsText(page)
     const volids = page.backups.value?.found.map(({ volid }) => volid) ?? []
-    return asResult([guestBackupsText(page), ...volids], guestBackupsJson(page))
+    const shortened = volids.filter((volid) => !text.includes(volid))
+    return asResult([text, ...shortened], guestBackupsJson(page))
   },
   async readInside(site, vmid, { caller }) {
     const view = await insideOf(app, guestIn(app.cluster.snapshot(), refIn(site, vmid)), caller)
@@ -80,10 +82,9 @@ export const createPages = (app: RouteServices): Pages => ({
   },
   readChanges(site, of) {
     const snapshot = app.cluster.snapshot()
-    const object =
-      typeof of === 'number'
-        ? keyOf('guest', guestIn(snapshot, refIn(site, of)).vmid)
-        : splitKey(keyOf('node', nodeIn(snapshot, refIn(site, of)).name)).key
+    const ref = refIn(site, of)
+    const { name } = typeof of === 'number' ? guestIn(snapshot, ref) : nodeIn(snapshot, ref)
+    const object = typeof of === 'number' ? keyOf('guest', of) : splitKey(keyOf('node', name)).key
     const known = app.sites.of(site).changes
     const changes = known.of(object).map((change) => ({
       ...change,
@@ -91,9 +92,8 @@ export const createPages = (app: RouteServices): Pages => ({
     }))
     const list = { changes }
     const lines = changeLines(list, { now: app.clock.now(), timeZone: app.config.timeZone })
-    return asResult(lines.length > 0 ? lines : ['No change is recorded.'], {
-      changes: changesJson(list),
-    })
+    const none = `No change of the settings, packages or files of ${nameOf(name)} is recorded.`
+    return asResult(lines.length > 0 ? lines : [none], { changes: changesJson(list) })
   },
   readJobs(id, { caller }) {
     if (id === undefined) {

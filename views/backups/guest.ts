@@ -1,6 +1,6 @@
 /** `/backups/:vmid`: the backups of one guest, and what can be done with them. */
 import { html } from 'hono/html'
-import { bytes, DASH } from '../../lib/base/format.ts'
+import { bytes, count, DASH } from '../../lib/base/format.ts'
 import { type BackupAction, paths } from '../../lib/base/urls.ts'
 import { jobStatus } from '../../lib/cluster/backups/condition.ts'
 import type { Restorable } from '../../lib/cluster/backups/restorable.ts'
@@ -247,10 +247,18 @@ ${exists ? storedPanel('state', 'State', html`${pairs(factsOf(m))}${faultOf(m.re
   }
 }
 
+const summarise = (m: GuestBackupsPage, found: readonly ListedBackup[]): string => {
+  const own = found.filter(({ isForeign }) => !isForeign)
+  const oldest = own.at(-1)
+  if (!oldest) return 'No backup of it was found.'
+  return `It has ${count(own.length, 'backup')}. The oldest: ${whenOf(oldest.at, m)}, ${stateWords(oldest)}.`
+}
+
 export const guestBackupsText = (m: GuestBackupsPage): string => {
   const { value, error } = m.backups
+  const table = value?.found.length ? tableOf(m).text(value.found) : []
   const list = value
-    ? [...tableOf(m).text(value.found), unreadWords(value.unread)]
+    ? [summarise(m, value.found), ...table, unreadWords(value.unread)]
     : [error?.message]
   return [`Backups of ${titleOf(m)}`, ...pairLines(factsOf(m)), '', ...list].join('\n').trimEnd()
 }

@@ -2,6 +2,7 @@
 
 import * as z from 'zod'
 import type { ReadRules } from '../../base/tools/types.ts'
+import { paths } from '../../base/urls.ts'
 import { defineReadOnlyTool } from '../define-tool.ts'
 import { nodeInput } from '../find-target.ts'
 import { vmidInput } from '../guests/target.ts'
@@ -31,6 +32,18 @@ export const backupList = defineReadOnlyTool({
     'Lists all backups of one guest, also of a deleted one, with their restore tests, and says whether it can be restored.',
   topic: 'storage',
   rules: reads('the backups of a guest'),
+  asked: [
+    {
+      title: 'Backup list',
+      words: 'oldest_backup first_backup list_backup',
+      claims:
+        /\b(oldest|earliest|first|how many|how far back|list|all( the| of)?|which|what) (\S+ )?backups?\b(?! (jobs?|storages?|servers?))|\bbackups?\b.*\bgo back\b|\bhow far back\b|\b(oldest|earliest) one\b/,
+      of: ['guest'],
+      needsName: true,
+      page: paths.backups(),
+      tainted: true,
+    },
+  ],
   input: () => z.strictObject({ vmid: vmidInput }),
   read: async (context, { vmid }, reader) =>
     (await pagesOf(context)).readBackups(context.site, vmid, reader),
@@ -54,6 +67,18 @@ export const changeList = defineReadOnlyTool({
   description: 'Lists the changed files, packages, images and settings of a guest or node.',
   topic: 'guests',
   rules: reads('the changes of a guest or node'),
+  asked: [
+    {
+      title: 'Recent changes',
+      words: 'recent_change',
+      claims: /\b(what('?s| has| was| got)?|(any|some)(thing|one|body)) (changed?|different)\b/,
+      beside: 'changed change setting config',
+      of: ['guest'],
+      needsName: true,
+      page: paths.guests(),
+      tainted: true,
+    },
+  ],
   input: () =>
     z
       .strictObject({ vmid: vmidInput.optional(), node: nodeInput.optional() })

@@ -1,25 +1,17 @@
 /** "Can I get it back?", with the answer of `/backups`. */
 
-import { callForChat } from '../../../lib/assistant/chat/in-telegram.ts'
-import { siteArgument } from '../../../lib/assistant/chat/intents/site-names.ts'
 import { guestLabel } from '../../../lib/assistant/chat/lookups/guests.ts'
-import type { Asked, Lookup } from '../../../lib/assistant/chat/lookups/lookup.ts'
-import { asLines, plainText } from '../../../lib/assistant/chat/lookups/saying.ts'
-import { bytes, count } from '../../../lib/base/format.ts'
+import type { Lookup } from '../../../lib/assistant/chat/lookups/lookup.ts'
 import { guestRef } from '../../../lib/base/sites.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import type { GuestState } from '../../../lib/cluster/state/types.ts'
-import type { guestBackupsJson } from '../../../views/backups/guest.ts'
 import { testWords } from '../../../views/backups/model.ts'
 import { planWords } from '../../../views/backups/overview.ts'
-import { whenOf } from '../../../views/cluster/time-range.ts'
 import { createJudge, type JudgeContext } from '../../backups/judge.ts'
-import type { RouteServices } from '../../context.ts'
-import { momentOf } from './by-key.ts'
 
 const MOST = 24
 
-export const backupLookups = (app: JudgeContext & Pick<RouteServices, 'tools'>): Lookup[] => {
+export const backupLookups = (app: JudgeContext): Lookup[] => {
   const answersFor = (guests: readonly GuestState[]): string[] => {
     const judge = createJudge(app)
     const { backups, now } = app.cluster.snapshot()
@@ -30,38 +22,7 @@ export const backupLookups = (app: JudgeContext & Pick<RouteServices, 'tools'>):
       return `Can ${guestLabel(guest)} be restored? ${answer} Last restore test: ${test}.`
     })
   }
-  const describeBackups = async (asked: Asked, guest: GuestState): Promise<string> => {
-    const args = { vmid: guest.vmid, ...siteArgument(asked.snapshot, guest.site) }
-    const { state, text, data } = await callForChat(app.tools, {
-      ...asked.reader!,
-      tool: 'backup_list',
-      args,
-    })
-    if (state !== 'done') return plainText(text)
-    const { backups, unread, error } = data as ReturnType<typeof guestBackupsJson>
-    if (error) return `The backups of ${guestLabel(guest)} cannot be read. ${plainText(error)}`
-    const own = backups.filter(({ foreign }) => !foreign).sort((a, b) => b.at.localeCompare(a.at))
-    const lines = own.map(
-      ({ at, size, storage, state: is }) =>
-        `${whenOf(Date.parse(at), momentOf(asked))}, ${bytes(size ?? undefined)} on ${plainText(storage)}, ${is}`,
-    )
-    const but = unread.length > 0 ? ` I cannot read ${plainText(unread.join(', '))}.` : ''
-    if (lines.length === 0) return `I find no backup of ${guestLabel(guest)}.${but}`
-    const summary = `${guestLabel(guest)} has ${count(lines.length, 'backup')}.${but} The oldest: ${lines.at(-1)}.`
-    return `${summary}\n\n${asLines('The newest first', lines)}`
-  }
   return [
-    {
-      title: 'Backup list',
-      covers: ['backup_list'],
-      words: 'oldest_backup first_backup list_backup',
-      claims:
-        /\b(oldest|earliest|first|how many|how far back|list|all( the| of)?|which|what) (\S+ )?backups?\b(?! (jobs?|storages?|servers?))|\bbackups?\b.*\bgo back\b|\bhow far back\b|\b(oldest|earliest) one\b/,
-      page: paths.backups(),
-      tainted: true,
-      guest: (asked, guest) => () => describeBackups(asked, guest),
-      all: () => undefined,
-    },
     {
       title: 'Restore tests',
       words:

@@ -1,6 +1,7 @@
 /** Look-ups for the panels and read-only tools that declare the words which ask for them. */
 
 import { callForChat } from '../../../lib/assistant/chat/in-telegram.ts'
+import { siteArgument } from '../../../lib/assistant/chat/intents/site-names.ts'
 import { guestLabel } from '../../../lib/assistant/chat/lookups/guests.ts'
 import {
   type Asked,
@@ -9,7 +10,7 @@ import {
   type Said,
 } from '../../../lib/assistant/chat/lookups/lookup.ts'
 import { asLines, asTable, plainText } from '../../../lib/assistant/chat/lookups/saying.ts'
-import { DEFAULT_SITE, parseRef, type SiteId } from '../../../lib/base/sites.ts'
+import { parseRef, type SiteId } from '../../../lib/base/sites.ts'
 import type { ToolTopic } from '../../../lib/base/topic-words.ts'
 import { panels, paths } from '../../../lib/base/urls.ts'
 import { tools } from '../../../lib/tools/registry.ts'
@@ -50,11 +51,11 @@ export const panelLookups = (app: PanelContext): Lookup[] =>
 
 export const toolLookups = (app: Pick<PanelContext, 'tools'>): Lookup[] => {
   const lookupOf = (tool: string, topic: ToolTopic): Lookup => {
+    const has = (kind: ToolTopic['of'][number]) => topic.of.includes(kind)
     const call =
       ({ reader, snapshot }: Asked, label: string, site: SiteId, args: object): Said =>
       async () => {
-        const cluster =
-          snapshot.sites && topic.of[0] !== 'jarvis' ? { cluster: site ?? DEFAULT_SITE } : {}
+        const cluster = has('jarvis') ? {} : siteArgument(snapshot, site)
         const { state, text, data } = await callForChat(app.tools, {
           ...reader!,
           tool,
@@ -65,7 +66,6 @@ export const toolLookups = (app: Pick<PanelContext, 'tools'>): Lookup[] => {
           ? `${label}${topic.title}: ${plainText(String(data?.[topic.field] ?? 'not known'))}.`
           : asTable(withoutWarning(text))
       }
-    const has = (kind: ToolTopic['of'][number]) => topic.of.includes(kind)
     const each: Pick<Lookup, 'node' | 'guest' | 'all'> = {
       node: (asked, { name, site }) =>
         call(asked, `${plainText(name)}. `, site, { node: site ? parseRef(name).name : name }),
@@ -83,6 +83,7 @@ export const toolLookups = (app: Pick<PanelContext, 'tools'>): Lookup[] => {
       ...(has('node') && { node: each.node! }),
       ...(has('guest') && { guest: each.guest! }),
       ...((has('site') || has('jarvis')) && { all: each.all! }),
+      ...(topic.needsName && { all: () => undefined }),
     }
   }
   return tools.flatMap((tool) =>

@@ -2,7 +2,6 @@
 import type { Lookup } from '../../../lib/assistant/chat/lookups/lookup.ts'
 import type { BeforeChat } from '../../context.ts'
 import { backupLookups } from './backups.ts'
-import { changeLookups } from './changes.ts'
 import { panelLookups, toolLookups } from './declared.ts'
 import { guestLookups } from './guests.ts'
 import { historyLookups } from './history.ts'
@@ -23,7 +22,6 @@ export const lookupsOf = (app: BeforeChat): Lookup[] =>
     storageLookups,
     spaceLookups,
     historyLookups,
-    changeLookups,
     incidentLookups,
     recordLookups,
     safetyLookups,

@@ -39,10 +39,6 @@ export type Lookup = TopicWords & {
   leadsWith?: readonly string[]
   /** It reads `span`. Other look-ups know only the present. */
   knowsPast?: true
-  /** The answer has text written by others, such as errors of tasks. */
-  tainted?: true
-  /** Without a model, it answers each message that matches, in lower case, also one with a condition. */
-  claims?: RegExp
   /** The read-only tools whose facts it tells. */
   covers?: readonly string[]
   /** The orders that its page has buttons for, about one object or about all. */

@@ -72,6 +72,9 @@ topics('facts that only the page of a guest or node shows are read from Proxmox'
     ['smart status pve pls', /nvme0n1.*SMART PASSED, 97 % life left/, '/nodes/pve'],
     ['what isos do i have', /iso\/ubuntu/, '/nodes#panel-storage'],
     ['when is the next backup of 302', /1 backup job\.\n02:00, next in/, '/guests/302'],
+    ['how many backups of 302', /It has 3 backups\. The oldest: \d+ \w+ 02:00/, '/guests/302'],
+    ['oldest backup of 303', /No backup of it was found\.\n```/, '/guests/303'],
+    ['what changed on adguard', /No change of .* of adguard is recorded/, '/guests/302'],
     ['when is the next backup of 303', /0 backup jobs/, '/guests/303'],
   ] as const) {
     const turn = await lastTurn(t.jarvis.services, question)
