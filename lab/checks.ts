@@ -2,26 +2,10 @@
 
 import type { Check, CheckResult } from '../lib/cluster/checks/types.ts'
 import { hasLink, insideOf, systemOf } from './world/insides.ts'
-import { answerOn } from './world/listeners.ts'
+import { answerFor } from './world/listeners.ts'
 import { isCutOff } from './world/node-devices.ts'
 import { type Guest, haltOf, isRunning, isUp } from './world/types.ts'
 import type { World } from './world/world.ts'
-
-/** A proxy answers 502 for a site whose application does not listen. */
-const answerFor = (
-  guest: Guest,
-  port: number,
-  world: World,
-  url?: string,
-): ReturnType<typeof answerOn> => {
-  const own = answerOn(guest, port, world)
-  const site = url && insideOf(guest).sites?.find(({ name }) => name === new URL(url).hostname)
-  if (!site || own !== 200) return own
-  const [ip, upstreamPort] = site.upstream.split(':')
-  const upstream = world.guests.find((one) => one.net.ip === ip && isRunning(one))
-  const answer = upstream ? answerOn(upstream, Number(upstreamPort), world) : 'closed'
-  return answer === 'closed' ? 502 : answer
-}
 
 const resultIn = (guest: Guest, world: World, check: Check): CheckResult => {
   const { port = 0, type, http, timeoutSeconds } = check

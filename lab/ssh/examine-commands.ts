@@ -1,7 +1,7 @@
 /** What the simulated guests show when their services are examined. Formats: test/recordings/inside/. */
 import { countWork, type Running } from '../world/conduct.ts'
 import { DOCKER_IN, insideOf, type LabUnit } from '../world/insides.ts'
-import { answerOn } from '../world/listeners.ts'
+import { answerFor, answerOn } from '../world/listeners.ts'
 import { type Answer, lines } from '../world/place.ts'
 import { type Guest, isRunning } from '../world/types.ts'
 import type { World } from '../world/world.ts'
@@ -160,7 +160,8 @@ export const askHttp = (
   world: World,
 ): Answer => {
   const { port, protocol } = new URL(url)
-  const answer = answerOn(guest, Number(other || port || (protocol === 'https:' ? 443 : 80)), world)
+  const asked = Number(other || port || (protocol === 'https:' ? 443 : 80))
+  const answer = answerFor(guest, asked, world, url)
   const after = (s: number, line: string): Answer => ({ ...lines(line), takes: s * 1000 })
   const limitS = Number(limit)
   if (insideOf(guest).firewall === 'inside')

@@ -2,7 +2,7 @@
 import type { Conduct } from './conduct.ts'
 import { DOCKER_IN, insideOf } from './insides.ts'
 import { seesEmptyShare } from './node-devices.ts'
-import type { Guest } from './types.ts'
+import { type Guest, isRunning } from './types.ts'
 import type { World } from './world.ts'
 
 /** As seen from inside the guest. */
@@ -25,4 +25,20 @@ export const answerOn = (guest: Guest, port: number, world: World): Conduct['ans
     service.conduct?.answers ??
     (isFull || seesEmptyShare(guest, world.node(guest.node)!) ? 500 : 200)
   )
+}
+
+/** A proxy answers 502 for a site whose application does not listen. */
+export const answerFor = (
+  guest: Guest,
+  port: number,
+  world: World,
+  url?: string,
+): ReturnType<typeof answerOn> => {
+  const own = answerOn(guest, port, world)
+  const site = url && insideOf(guest).sites?.find(({ name }) => name === new URL(url).hostname)
+  if (!site || own !== 200) return own
+  const [ip, upstreamPort] = site.upstream.split(':')
+  const upstream = world.guests.find((one) => one.net.ip === ip && isRunning(one))
+  const answer = upstream ? answerOn(upstream, Number(upstreamPort), world) : 'closed'
+  return answer === 'closed' ? 502 : answer
 }
