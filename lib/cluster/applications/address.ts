@@ -3,6 +3,7 @@ import { squeeze } from '../checks/names.ts'
 import { HTTPS_PORTS, isService, mayBeHttp } from '../checks/proposals.ts'
 import type { Check } from '../checks/types.ts'
 import type { Inside } from '../inside/types.ts'
+import { namesContainer, namesMachine } from '../inside/upstreams.ts'
 import type { VirtualHost } from '../inside/virtual-hosts.ts'
 import type { Application } from './types.ts'
 
@@ -41,17 +42,16 @@ const listPorts = ({ services }: Application, { inside }: AddressContext) =>
 const leadsTo = (site: ProxiedSite, application: Application, around: AddressContext): boolean => {
   if (!site.upstream) return false
   const { host, port } = site.upstream
-  // Compose names a container PROJECT-SERVICE-1, and its neighbours reach it as SERVICE.
+  const { isLocal } = site
   const isContainer = application.services.some(
-    ({ kind, name }) =>
-      kind === 'container' &&
-      (name.toLowerCase() === host || name.replace(/[-_]\d+$/, '').endsWith(`-${host}`)),
+    ({ kind, name }) => kind === 'container' && namesContainer(host, name),
   )
-  if (site.isLocal && isContainer) return true
-  const isOfMachine =
-    host === around.address ||
-    host.split('.')[0] === around.machineName?.toLowerCase() ||
-    (site.isLocal && /^(?:localhost|127\.0\.0\.1|host\.docker\.internal|172\.17\.0\.1)$/.test(host))
+  if (isLocal && isContainer) return true
+  const isOfMachine = namesMachine(host, {
+    address: around.address,
+    name: around.machineName,
+    isLocal,
+  })
   const ports = [...listPorts(application, around), ...around.checks].map((one) => one.port)
   return isOfMachine && ports.includes(port)
 }

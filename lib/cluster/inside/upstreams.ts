@@ -3,6 +3,20 @@
 /** `host` is an address, a host name or a container. */
 export type ProxyUpstream = { host: string; port: number }
 
+/** Compose names a container PROJECT-SERVICE-1, and its neighbours reach it as SERVICE. */
+export const namesContainer = (host: string, name: string): boolean =>
+  name.toLowerCase() === host || name.replace(/[-_]\d+$/, '').endsWith(`-${host}`)
+
+/** `isLocal`: the proxy runs on that machine. */
+export const namesMachine = (
+  host: string,
+  machine: { address: string | undefined; name: string | undefined; isLocal: boolean },
+): boolean =>
+  host === machine.address ||
+  host.split('.')[0] === machine.name?.toLowerCase() ||
+  (machine.isLocal &&
+    /^(?:localhost|127\.0\.0\.1|host\.docker\.internal|172\.17\.0\.1)$/.test(host))
+
 /**
  * These shell filters take the files of one kind of server. Of an upstream, only its host and port leave the guest,
  * because its URL may hold a login. The braces of Caddy's JSON tell which matcher belongs to which handler.

@@ -1,4 +1,4 @@
-/** The sites that the web servers of a guest serve by name. They are read only for a page that needs them. */
+/** The sites that the web servers of a guest serve by name. They are read only when a page, a job or an outage needs them. */
 
 import { type Clock, isWithin, minutes, seconds } from '../../base/clock.ts'
 import { guestScript, type Machine, machineKey, runOn } from '../machine.ts'

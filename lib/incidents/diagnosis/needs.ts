@@ -113,8 +113,12 @@ export const diagnoseUnmetNeed = (
   inside: Inside,
   service: ServiceOwner | undefined,
   reason: 'needs-failed' | 'lacks-need',
+  isUnrelated?: OutageEvidence['isUnrelated'],
 ): FoundCause | undefined => {
-  const [detail] = listUnmetNeeds(inside, service)
+  // Compose starts a proxy after the applications of all its sites.
+  const detail = listUnmetNeeds(inside, service).find(
+    (name) => service?.kind !== 'container' || !isUnrelated?.({ kind: 'container', name }),
+  )
   if (!detail) return undefined
   const isDevice = detail.startsWith('/dev/') || detail.endsWith('.device')
   if (!isDevice) return { reason, detail }
@@ -146,7 +150,7 @@ const BOOT_MS = minutes(60)
 
 /** Names the other services of the guest that have started since the check last passed, or a container within the hour. */
 export const listStartedSince = (
-  { state, guest, inside }: OutageEvidence,
+  { state, guest, inside, isUnrelated }: OutageEvidence,
   service: ServiceOwner | undefined,
 ): string[] => {
   if (!inside || seconds(guest?.uptime ?? 0) < BOOT_MS) return []
@@ -154,12 +158,12 @@ export const listStartedSince = (
   const examined = (inside.examined?.services ?? []).filter(
     ({ startedAt = 0, processes }) => startedAt > passedAt && processes?.count !== 0,
   )
-  const young = (inside.containers ?? []).filter(
-    ({ name, state, isYoung }) =>
-      state === 'running' && isYoung && !examinedIn(inside, { kind: 'container', name }),
-  )
+  const young = (inside.containers ?? [])
+    .filter(({ state, isYoung }) => state === 'running' && isYoung)
+    .map(({ name }): ServiceOwner => ({ kind: 'container', name }))
+    .filter((one) => !examinedIn(inside, one))
   return [...examined, ...young]
-    .filter(({ name }) => name !== service?.name)
+    .filter((one) => one.name !== service?.name && !isUnrelated?.(one))
     .map(({ name }) => nameOf(name))
 }
 

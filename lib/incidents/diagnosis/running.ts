@@ -128,7 +128,8 @@ export const diagnoseRunning = (
   if (!state.hasPassed) return { reason: isOutage(evidence) ? 'never-passed' : 'wrong-answer' }
   if (answer?.is === 'passes') return { reason: 'recovering' }
   const lack =
-    diagnoseUnmetNeed(inside, service, 'lacks-need') ?? diagnoseLostNetwork(inside, service)
+    diagnoseUnmetNeed(inside, service, 'lacks-need', evidence.isUnrelated) ??
+    diagnoseLostNetwork(inside, service)
   if (lack) return lack
   if (isFiltered) return { reason: 'filtered' }
   if (
@@ -163,12 +164,13 @@ export const diagnoseRunning = (
 
 /** Finds a web server that gets no answer from its application, which has worked since its own start. */
 const diagnoseApplication = (
-  { state, stalledServices }: OutageEvidence,
+  { state, stalledServices, isUnrelated }: OutageEvidence,
   inside: Inside,
   server: ServiceOwner,
   samples: readonly CheckSample[],
 ): FoundCause | undefined => {
   const service = findApplicationBehind(inside, server)
+  if (!service || isUnrelated?.(service)) return undefined
   const { startedAt = Number.POSITIVE_INFINITY, processes } = examinedIn(inside, service) ?? {}
   const hasWorked = Boolean(processes?.count) && startedAt < (state.passedAt ?? 0)
   const isWaiting = (sample: CheckSample): boolean =>
@@ -284,7 +286,7 @@ const diagnoseUnresponsive = (
     return { reason: isUpdated ? 'just-updated' : 'unavailable' }
   // A web server only passes on the errors of its application.
   const service = answer?.is === 'error' && inside && findApplicationBehind(inside, examined)
-  if (service) return { reason: 'fails-inside', service }
+  if (service && !evidence.isUnrelated?.(service)) return { reason: 'fails-inside', service }
   if (answer && !isSilent(newest))
     return { reason: isUpdated && answer.is !== 'error' ? 'just-updated' : 'fails-inside' }
   if (isMakingProgress(samples)) return { reason: 'working' }

@@ -9,6 +9,7 @@ import type { TimeSpan } from '../../cluster/changes/types.ts'
 import type { CheckState } from '../../cluster/checks/types.ts'
 import type { GuestInventory } from '../../cluster/guest-inventory.ts'
 import type { Insides } from '../../cluster/inside/types.ts'
+import type { VirtualHosts } from '../../cluster/inside/virtual-hosts.ts'
 import type { Vmid } from '../../cluster/proxmox/types.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
 import { findMachine } from '../../cluster/state/machines.ts'
@@ -39,10 +40,13 @@ export type OutageScene = {
   /** By the name of a check that is down. */
   examinationOf?: ((check: string) => Examination | undefined) | undefined
   addressOf?: ((vmid: Vmid) => string | undefined) | undefined
+  /** The address that a guest last told, also if it is off now. */
+  lastAddressOf?: ((vmid: Vmid) => string | undefined) | undefined
   /** The guest gets its address by DHCP, and has none. */
   lacksAddress?: ((vmid: Vmid) => boolean) | undefined
   applicationsOf?: ApplicationsOf | undefined
   connectionsOf?: Insides['connectionsOf'] | undefined
+  virtualHostsOf?: VirtualHosts['of'] | undefined
   changes?:
     | Pick<Changes, 'of' | 'startsOf' | 'surveyOf' | 'copies' | 'surveyor' | 'versions'>
     | undefined

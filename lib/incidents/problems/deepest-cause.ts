@@ -16,7 +16,7 @@ import {
 } from '../diagnosis/evidence/collect.ts'
 import { guestOf, isOfSameOutage, isTroubled } from '../diagnosis/evidence/failing-checks.ts'
 import type { CheckGroup } from '../diagnosis/evidence/groups.ts'
-import { listChecksOf } from '../diagnosis/evidence/need-states.ts'
+import { listChecksOf, proxySiteOf } from '../diagnosis/evidence/need-states.ts'
 import { serviceOf } from '../diagnosis/evidence/target.ts'
 import type { NeededService } from '../diagnosis/record.ts'
 import { shareOf } from '../diagnosis/scene.ts'
@@ -121,11 +121,18 @@ export const createCauses = (
       ...withIds(evidenceFor(state, scene).diskFaults.flatMap(({ problem }) => problem ?? [])),
       ...((shareOf(guest.disk) ?? 0) >= 0.99 ? on(key, 'guest.disk') : []),
       ...on(key, 'guest.filesystem').filter(({ severity }) => severity === 'crit'),
+      ...behindSite(state),
       ...problemsOfNeed(state),
       ...(isForNeighbour ? loopsOf(diagnosis.detail) : []),
       ...loopsOf(serviceOf(state)?.name),
       ...(isForNeighbour ? failedIn(guest, state) : []),
     ]
+  }
+
+  /** The machine to which a proxy passes on the site of the check is down. */
+  const behindSite = (state: CheckState): Problem[] => {
+    const { machine } = proxySiteOf(state, scene) ?? {}
+    return machine ? [...ofNode(machine.node), ...on(machineKey(machine), ...GUEST_DOWN)] : []
   }
 
   const withIds = (ids: readonly string[]): Problem[] => ids.flatMap((id) => byId.get(id) ?? [])

@@ -182,8 +182,6 @@ export type Scene<Own extends string = never> = OutageScene & {
   stillnessOf?: Insides['stillnessOf'] | undefined
   /** Whether Jarvis was asked to stop a Docker container of the guest at this time (ms). */
   wasAskedToStop?: ((machine: string, at: number) => boolean) | undefined
-  /** The address that the guest last told, also if it is off now. */
-  lastAddressOf?: ((vmid: Vmid) => string | undefined) | undefined
   /** The names of the checks of all sites, in small letters. */
   checkNames?: (() => ReadonlySet<string>) | undefined
   /** Only the first site has them. */
@@ -271,6 +269,7 @@ export type DiagnosisReaders = Pick<
   | 'hasFallenSilent'
   | 'obstacleOf'
   | 'stillnessOf'
+  | 'virtualHostsOf'
   | 'wasAskedToStop'
   | 'whyUnseen'
 >

@@ -25,7 +25,7 @@ export const openDiagnosis = (
   onStop: OnStop,
 ): DiagnosisReaders => {
   const { clock, log, bus } = needs
-  const { id, insides, cluster } = site
+  const { id, insides, cluster, virtualHosts } = site
   const { of: addressOf, lastOf: lastAddressOf, isMissing: lacksAddress } = site.guestAddresses
   const applicationsOf: ApplicationsOf = (machine) => needs.applications.of(id, machine)
   if (!insides) {
@@ -44,6 +44,7 @@ export const openDiagnosis = (
     log,
     ssh: sshOfSite(needs.ssh, id),
     insides,
+    virtualHosts,
     snapshot: () => cluster.snapshot(),
     checks: () => checksIn(needs, site),
     addressOf,
@@ -81,6 +82,7 @@ export const openDiagnosis = (
     lacksAddress,
     applicationsOf,
     connectionsOf: insides.connectionsOf,
+    virtualHostsOf: virtualHosts?.of,
     changes: site.changes,
     examinationOf: examiner.of,
     wasAskedToStop: (machine, at) =>

@@ -19,7 +19,7 @@ import { nameKind } from '../service-kinds.ts'
 import { listDiskFaults } from './disk-faults.ts'
 import { guestOf, isOfSameOutage, ownObjectOf, SAME_OUTAGE_MS } from './failing-checks.ts'
 import { guessNeeds } from './guessed-needs.ts'
-import { listNeedStates } from './need-states.ts'
+import { createIsUnrelated, listNeedStates } from './need-states.ts'
 import { isSameService, parentIn, serviceOf, stalledIn } from './target.ts'
 import type { OutageEvidence, ReverseProxy } from './types.ts'
 
@@ -146,7 +146,9 @@ export const failedServicesIn = (
     ...units.map(({ name }): ServiceOwner => ({ kind: 'unit', name })),
     ...containers.map(({ name }): ServiceOwner => ({ kind: 'container', name })),
   ]
+  const isUnrelated = createIsUnrelated(state, scene)
   return failed.filter((service) => {
+    if (machineKey(guest) === machineOf(state.check) && isUnrelated(service)) return false
     const watcher = checksOf(guest, scene).find((one) => isSameService(serviceOf(one), service))
     return watcher?.status === 'down'
       ? watcher.since > state.since - SAME_OUTAGE_MS
@@ -185,6 +187,7 @@ export const evidenceFor = (state: CheckState, scene: OutageScene): OutageEviden
   const isGuestSilent = others.every(
     (one) => one.check.type === 'push' || one.isPaused || isSilent(one),
   )
+  const isUnrelated = createIsUnrelated(state, scene)
   return {
     now: scene.now,
     state,
@@ -199,6 +202,7 @@ export const evidenceFor = (state: CheckState, scene: OutageScene): OutageEviden
     isSluggish: guest && scene.obstacleOf?.(machineKey(guest)) === 'no-answer',
     ...guessNeeds(state, scene),
     needs: inside ? listNeedStates(state, scene) : [],
+    isUnrelated,
     move: guest?.vmid ? findMove(state, guest, scene) : undefined,
     servesOthers: others.some(
       (one) =>
@@ -212,7 +216,10 @@ export const evidenceFor = (state: CheckState, scene: OutageScene): OutageEviden
     stalledServices: [
       ...stalledParentOf(state, scene),
       ...stalledIn(inside).filter(
-        (one) => !isSameService(one, serviceOf(state)) && !isApplication(one, guest, scene),
+        (one) =>
+          !isSameService(one, serviceOf(state)) &&
+          !isApplication(one, guest, scene) &&
+          !isUnrelated(one),
       ),
     ],
   }

@@ -7,6 +7,7 @@ import type { Log } from '../../../base/log.ts'
 import { machineOf } from '../../../cluster/checks/define.ts'
 import type { CheckState } from '../../../cluster/checks/types.ts'
 import type { Inside, Insides, ServiceOwner } from '../../../cluster/inside/types.ts'
+import type { VirtualHosts } from '../../../cluster/inside/virtual-hosts.ts'
 import { machineKey } from '../../../cluster/machine.ts'
 import type { Vmid } from '../../../cluster/proxmox/types.ts'
 import type { Ssh } from '../../../cluster/ssh/ssh.ts'
@@ -55,6 +56,7 @@ export type ExaminerOptions = {
   log: Pick<Log, 'debug'>
   ssh: Pick<Ssh, 'exec'>
   insides: Pick<Insides, 'of' | 'look' | 'examine' | 'connectionsOf'>
+  virtualHosts?: VirtualHosts | undefined
   snapshot(): Machines
   /** Their `guest` is a bare VMID. */
   checks(): readonly CheckState[]
@@ -99,6 +101,10 @@ const wasAnswered = ({ last }: CheckState): boolean =>
   (last?.status !== undefined && !GATEWAY_ERRORS.includes(last.status))
 
 const isTimedOut = ({ last }: CheckState): boolean => last?.code === 'timeout'
+
+/** A proxy passes on the silence and the errors of an application, so its sites tell which one is meant. */
+const mayFailBehind = (state: CheckState): boolean =>
+  state.check.type === 'http' && (isTimedOut(state) || (state.last?.status ?? 0) >= 500)
 
 /** Lists the applications behind the web servers among `checked`, what these need, and all that listens. */
 const listNeighbours = (inside: Inside, checked: readonly ServiceOwner[]): ServiceOwner[] => {
@@ -272,6 +278,7 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
       insideOf: insides.of,
       connectionsOf: insides.connectionsOf,
       addressOf: options.addressOf,
+      virtualHostsOf: options.virtualHosts?.of,
       checks,
       snapshot: snapshot(),
     })
@@ -301,6 +308,7 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
     for (const state of listFailingIn(machineKey(guest))) {
       const lastAt = records.get(state.check.name)?.samples.at(-1)?.at
       if (inside.at < state.since || inside.at === lastAt) continue
+      if (mayFailBehind(state)) await options.virtualHosts?.read(guest)
       await lookIntoNeeds(state)
       record(state, await takeSample(guest, state, inside))
     }

@@ -9,6 +9,7 @@ import { type MachineState, nameMachine } from '../../../cluster/state/machines.
 import { type Diagnosis, listDiagnoses } from '../record.ts'
 import type { OutageScene } from '../scene.ts'
 import { guestOf, ownObjectOf } from './failing-checks.ts'
+import { proxySiteOf } from './need-states.ts'
 import { listUsedPorts } from './needed.ts'
 import { isSameService, parentIn, serviceOf } from './target.ts'
 import type { OutageEvidence } from './types.ts'
@@ -29,6 +30,15 @@ const listServers = (client: MachineState, scene: OutageScene): Server[] =>
     .filter((guest) => guest !== client)
     .map((guest) => ({ guest, ports: listUsedPorts(machineKey(client), machineKey(guest), scene) }))
     .filter(({ ports }) => ports.length > 0)
+
+/** The connections of a proxy lead to the applications of all its sites, so a site goes by its upstream. */
+const listServersOf = (state: CheckState, scene: OutageScene): Server[] => {
+  const guest = guestOf(state, scene)
+  const { machine, upstream, isShared } = proxySiteOf(state, scene) ?? {}
+  const own =
+    machine && upstream && machine !== guest ? [{ guest: machine, ports: [upstream.port] }] : []
+  return guest && !isShared ? [...own, ...listServers(guest, scene)] : own
+}
 
 /** Judges a server by its guest, which also works if it has no check. */
 const judgeServer = (
@@ -85,8 +95,7 @@ export const guessNeeds = (
   scene: OutageScene,
 ): Pick<OutageEvidence, 'suspectedNeed' | 'needBackAt'> => {
   const { checks = [] } = scene
-  const guest = guestOf(state, scene)
-  const servers = guest ? listServers(guest, scene) : []
+  const servers = listServersOf(state, scene)
   const parent = parentIn(checks, state)
   const isConnected = ({ check }: CheckState): boolean =>
     servers.some(

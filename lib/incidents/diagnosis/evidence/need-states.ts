@@ -8,7 +8,8 @@ import type { ServiceOwner } from '../../../cluster/inside/types.ts'
 import { findMachine, namePlace } from '../../../cluster/state/machines.ts'
 import { isStore } from '../needs.ts'
 import type { OutageScene } from '../scene.ts'
-import { isSameNeed, listNeeds, type OutageSite } from './needed.ts'
+import { isSameNeed, listNeeds, type OutageSite, type Placed } from './needed.ts'
+import { findProxySite, type ProxySite } from './proxy-site.ts'
 import { examinedIn, isSameService, serviceOf } from './target.ts'
 import type { NeedState } from './types.ts'
 
@@ -16,15 +17,39 @@ const toSite = ({
   inside,
   connectionsOf,
   addressOf,
+  lastAddressOf,
+  virtualHostsOf,
   checks = [],
   snapshot,
 }: OutageScene): OutageSite => ({
   insideOf: (key) => inside?.(key),
   connectionsOf,
   addressOf,
+  lastAddressOf,
+  virtualHostsOf,
   checks,
   snapshot,
 })
+
+export const proxySiteOf = (state: CheckState, scene: OutageScene): ProxySite | undefined =>
+  findProxySite(state, toSite(scene))
+
+/** The function that it returns tells whether a service beside a proxy has nothing to do with the site of a check. */
+export const createIsUnrelated = (
+  state: CheckState,
+  scene: OutageScene,
+): ((service: ServiceOwner) => boolean) => {
+  const proxied = proxySiteOf(state, scene)
+  if (!proxied?.isShared) return () => false
+  const machine = machineOf(state.check)!
+  const needs = listNeeds(state, toSite(scene))
+  return (service) => {
+    const isAmong = (all: readonly Placed[]): boolean =>
+      all.some((one) => isSameNeed(one, { machine, service }))
+    if (isSameService(service, serviceOf(state)) || isAmong(needs)) return false
+    return proxied.upstream !== undefined || isAmong(proxied.listOthers())
+  }
+}
 
 export const listChecksOf = (
   machine: string,

@@ -8,6 +8,7 @@ import { mayBeHttp } from '../../../cluster/checks/proposals.ts'
 import type { CheckState } from '../../../cluster/checks/types.ts'
 import { hasFixedAddress } from '../../../cluster/inside/memory.ts'
 import type { Connection, Inside, Insides, ServiceOwner } from '../../../cluster/inside/types.ts'
+import type { VirtualHosts } from '../../../cluster/inside/virtual-hosts.ts'
 import { machineKey } from '../../../cluster/machine.ts'
 import type { Vmid } from '../../../cluster/proxmox/types.ts'
 import {
@@ -18,6 +19,7 @@ import {
 } from '../../../cluster/state/machines.ts'
 import { findError } from '../errors/decisive-line.ts'
 import { findApplicationBehind, findProject, isStore, listNeeded } from '../needs.ts'
+import { findProxySite, type ProxySite } from './proxy-site.ts'
 import { examinedIn, isSameService, isSurelyBefore, parentIn, serviceOf } from './target.ts'
 import type { ServiceTie } from './types.ts'
 
@@ -52,9 +54,11 @@ export const listUsedPorts = (client: string, server: string, network: OutageNet
 export type OutageSite = OutageNetwork & {
   insideOf: Insides['of']
   checks: readonly CheckState[]
+  virtualHostsOf?: VirtualHosts['of'] | undefined
+  lastAddressOf?: OutageNetwork['addressOf']
 }
 
-type Placed = Pick<TiedService, 'machine' | 'service'>
+export type Placed = Pick<TiedService, 'machine' | 'service'>
 
 export const isSameNeed = (a: Placed, b: Placed | undefined): boolean =>
   a.machine === b?.machine && isSameService(a.service, b.service)
@@ -157,6 +161,13 @@ const listBeside = ({ machine, service }: Placed, site: OutageSite): TiedService
     .map((one) => ({ machine, service: toOwner(one), tie: 'beside' }))
 }
 
+/** Without its upstream, a site keeps what is no application of another site: a database, or the PHP behind its server. */
+const mayServe = ({ isShared, upstream, listOthers }: ProxySite, need: TiedService): boolean =>
+  !isShared ||
+  (!upstream &&
+    (need.tie === 'declared' || isStore(need.service)) &&
+    !listOthers().some((other) => isSameNeed(need, other)))
+
 /** A proxy may have hundreds of applications behind it. */
 const MOST_FOLLOWED = 12
 
@@ -174,9 +185,18 @@ export const listNeeds = (state: CheckState, site: OutageSite): TiedService[] =>
   const parent = parentIn(site.checks, state)
   const ofParent = parent && locateService(parent)
   if (ofParent) add([{ ...ofParent, tie: 'declared' }])
-  add(listDirectNeeds(own, site))
-  for (const need of needs) add(listDirectNeeds(need, site))
-  add(listBeside(own, site))
+  const proxied = findProxySite(state, site)
+  const isOfSite = (need: TiedService): boolean => !proxied || mayServe(proxied, need)
+  // A connection without a known client counts for every service of the guest, although it is that of the proxy.
+  const isOfProxy = (client: Placed, need: TiedService): boolean =>
+    client.machine === own.machine &&
+    need.tie === 'connected' &&
+    proxied?.listOthers().some((other) => isSameNeed(need, other)) === true
+  const application = proxied?.application
+  if (application) add([{ ...application, tie: 'declared' }])
+  add(listDirectNeeds(own, site).filter(isOfSite))
+  for (const need of needs) add(listDirectNeeds(need, site).filter((one) => !isOfProxy(need, one)))
+  add(listBeside(own, site).filter(isOfSite))
   return needs
 }
 

@@ -96,6 +96,8 @@ export type OutageEvidence = {
   stalledServices: readonly ServiceOwner[]
   /** The nearest come first. */
   needs?: readonly NeedState[]
+  /** Tells whether a service of the guest has nothing to do with the site that the check asks its proxy for. */
+  isUnrelated?(service: ServiceOwner): boolean
   /** The guest agent has answered since the boot, and now it is silent together with all checks of its VM. */
   isVmSilent?: boolean | undefined
   /** Neither a look nor any check of the guest gets an answer. */
