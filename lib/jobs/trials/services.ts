@@ -2,9 +2,9 @@
 
 import { PREFIX } from '../../cluster/inside/compose.ts'
 import { LOCATE_STACK, RUN_COMPOSE } from '../../cluster/inside/portainer.ts'
-import { HAS_OPENRC } from '../../cluster/inside/script.ts'
 import type { ServiceOwner } from '../../cluster/inside/types.ts'
 import { guestScript, machineKey } from '../../cluster/machine.ts'
+import { CONTROL_SERVICE, SHOW_UNIT } from '../../cluster/service-control.ts'
 import { hasFailedIn } from '../judge/goal.ts'
 import { badMountsIn, look } from '../judge/health.ts'
 import { startSupervised } from './home-assistant/supervisor.ts'
@@ -15,16 +15,13 @@ import type { InGuest, ServiceStart, TrialPlace, TrialRun } from './types.ts'
 const STATES = guestScript(
   'revert-states',
   `${PRELUDE}
-of_systemd() {
-  systemctl show -p ActiveState,SubState,Job -- "$1" | awk -F= '{ is[$1] = $2 } END {
+${SHOW_UNIT}
+of_unit() {
+  show_unit "$1" | awk -F= '{ is[$1] = $2 } END {
     state = is["ActiveState"]
     if (is["SubState"] ~ /auto-restart/) print "looping"
     else if (is["Job"] + 0 || state ~ /ing$/ || state == "") print "starting"
     else print (state == "active" ? "running" : state == "failed" ? "failed" : "off") }'
-}
-of_openrc() {
-  rc-service "$1" status >/dev/null
-  case $? in 0|64) echo running ;; 3) echo off ;; 4|8|16) echo starting ;; *) echo failed ;; esac
 }
 of_docker() {
   found=$(docker container inspect --format '{{.State.Status}} {{.State.ExitCode}}' "$1")
@@ -38,10 +35,7 @@ of_docker() {
 for service; do
   name=\${service#*:}
   printf '%s ' "$service"
-  if [ "$service" = "container:$name" ]; then of_docker "$name"
-  elif ${HAS_OPENRC}; then of_openrc "\${name%.service}"
-  else of_systemd "$name"
-  fi
+  if [ "$service" = "container:$name" ]; then of_docker "$name"; else of_unit "$name"; fi
 done
 echo end`,
 )
@@ -118,20 +112,10 @@ echo end`,
 const RESTART = guestScript(
   'revert-restart',
   `${PRELUDE}
+${CONTROL_SERVICE}
 trap - HUP PIPE
-for service; do
-  name=\${service#*:}
-  if [ "$service" = "container:$name" ]; then docker restart "$name"
-  elif ${HAS_OPENRC}; then
-    name=\${name%.service}
-    rc-service "$name" restart || { rc-service "$name" zap; rc-service "$name" start; }
-  else
-    [ -n "$reloaded" ] || systemctl daemon-reload
-    reloaded=yes
-    systemctl reset-failed -- "$name"
-    systemctl restart --no-block -- "$name"
-  fi
-done </dev/null >/dev/null
+case " $*" in *' unit:'*) systemctl daemon-reload; esac
+for service; do control restart "$service" --no-block; done
 echo end`,
 )
 

@@ -3,9 +3,9 @@
 import * as z from 'zod'
 import { seconds } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
-import { HAS_OPENRC } from '../../cluster/inside/script.ts'
 import { isEnabled, propertiesOf } from '../../cluster/inside/unit-properties.ts'
 import { describePlace, guestScript, machineKey } from '../../cluster/machine.ts'
+import { CONTROL_SERVICE, SHOW_UNIT } from '../../cluster/service-control.ts'
 import type { TierRule } from '../../safety/tiers.ts'
 import { outcomeOf } from '../containers/engine.ts'
 import { defineActionTool, type PreparedAction } from '../define-tool.ts'
@@ -20,48 +20,12 @@ export const unitInput = z
   .regex(/^[a-zA-Z0-9](?:[\w@.:-]|\\x[0-9a-f]{2}){0,127}$/, 'expected the name of a service')
   .meta({ description: 'Name of the service, such as nginx.' })
 
-/**
- * Tells the state in the words of systemd. What sets up or shuts down the system counts as a one-shot.
- * The exit codes of `status` are those of sh/supervise-daemon.sh in OpenRC; 64 is unsupervised.
- */
-const OPENRC_STATE = `name=\${1%.service}
-echo Init=openrc
-rc-service --exists "$name" || { echo LoadState=not-found; echo ActiveState=inactive; exit; }
-rc-service "$name" status >/dev/null 2>&1
-case $? in 0|64) state=active ;; 3) state=inactive ;; 4) state=deactivating ;; 8|16) state=activating ;; *) state=failed ;; esac
-echo LoadState=loaded; echo "ActiveState=$state"
-[ -e "/etc/runlevels/default/$name" ] && echo UnitFileState=enabled
-for level in sysinit boot shutdown; do [ -e "/etc/runlevels/$level/$name" ] && echo Type=oneshot; done
-case $name in local|netmount|networking) echo Type=oneshot ;; esac
-stat -c InvocationID=%Y.%i "/run/openrc/started/$name" 2>/dev/null`
+const UNIT_STATE = guestScript('unit-state', `${SHOW_UNIT}\nshow_unit "$1"`)
 
-export const UNIT_STATE = guestScript(
-  'unit-state',
-  `if ${HAS_OPENRC}; then\n${OPENRC_STATE}\nexit 0; fi
-systemctl show --property=Id,LoadState,ActiveState,UnitFileState,Type,Result,InvocationID -- "$1"`,
-)
-
-/**
- * A daemon would inherit the output and keep the command open. A service that has crashed (32) may
- * fail to stop; `zap` then resets its state.
- */
-const OPENRC_RESTART = `name=\${1%.service}
-exec </dev/null >/dev/null 2>&1
-rc-service "$name" restart || {
-  rc-service "$name" status
-  [ $? = 32 ] && rc-service "$name" zap && rc-service "$name" start
-} && sleep 1`
-
-/**
- * A stopped process (SIGSTOP) would let ExecStop= wait for its whole time limit. The pause at the end
- * exposes a service that counts as started at once and then crashes.
- */
-export const UNIT_RESTART = guestScript(
+/** The pause at the end exposes a service that counts as started at once and then crashes. */
+const UNIT_RESTART = guestScript(
   'unit-restart',
-  `if ${HAS_OPENRC}; then\n${OPENRC_RESTART}\nexit; fi
-systemctl reset-failed -- "$1" 2>/dev/null
-systemctl kill --signal=CONT -- "$1" 2>/dev/null
-systemctl restart -- "$1" && sleep 1`,
+  `${CONTROL_SERVICE}\ncontrol restart "unit:$1" && sleep 1`,
 )
 
 /** By default systemd kills a service that has not stopped after 90 s. */

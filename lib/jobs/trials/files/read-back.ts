@@ -1,7 +1,7 @@
 /** Reads written files back. Some applications save their settings when they stop, and so overwrite a change. */
 
-import { HAS_OPENRC } from '../../../cluster/inside/script.ts'
 import { guestScript } from '../../../cluster/machine.ts'
+import { CONTROL_SERVICE } from '../../../cluster/service-control.ts'
 import { SWITCH_SUPERVISED } from '../home-assistant/scripts.ts'
 import { runScript } from '../run.ts'
 import { toWord } from '../services.ts'
@@ -23,25 +23,12 @@ const IS_LOST = `is_lost() {
     }' side=1 "$folder/$wanted$path" side=2 "$folder/$other$path" side=3 "$path"
 }`
 
-/**
- * Unlike a restart, a stop leaves the units down that require this unit, so those are started too. After a cancelled
- * job, a container may still be stopping, and Docker would ignore a mere start.
- */
 export const STOP_AND_START = `${SWITCH_SUPERVISED}
+${CONTROL_SERVICE}
 switch() {
   for service in $services; do
-    name=\${service#*:}
-    if [ "$service" = "container:$name" ]; then
-      switch_supervised "$1" "$name" && continue
-      if [ "$1" = start ]; then docker restart "$name"; else docker stop "$name"; fi
-    elif ${HAS_OPENRC}; then rc-service "\${name%.service}" "$1"
-    elif [ "$1" = start ]; then systemctl start --no-block -- "$name" $needing
-    else
-      for unit in $(systemctl show --value -p RequiredBy,BoundBy,ConsistsOf -- "$name"); do
-        if systemctl -q is-active -- "$unit"; then needing="$needing $unit"; fi
-      done
-      systemctl stop -- "$name"
-    fi
+    case $service in container:*) switch_supervised "$1" "\${service#*:}" && continue; esac
+    control "$1" "$service"
   done </dev/null >/dev/null 9<&-
 }
 await_stops() {

@@ -1,5 +1,5 @@
 /** Copies the folders that a script names, and puts them back. Sizes in KiB. */
-import { HAS_OPENRC } from '../../../cluster/inside/script.ts'
+import { CONTROL_SERVICE } from '../../../cluster/service-control.ts'
 
 /** Whatever writes to a folder is paused during its copy, so the copy must be short. */
 export const MOST_KEPT_KIB = 2 * 1024 ** 2
@@ -96,13 +96,7 @@ keep_folders() {
 export const PUT_BACK = `${MEASURE}
 ${LIST_WRITERS}
 ${SUM_COPIES}
-control() {
-  name=\${2#*:}
-  if [ "$2" = "container:$name" ]; then docker "$1" "$name"
-  elif ${HAS_OPENRC}; then rc-service "\${name%.service}" "$1"
-  elif [ "$1" = start ]; then systemctl reset-failed -- "$name"; systemctl start --no-block -- "$name"
-  else systemctl stop -- "$name"; fi >/dev/null
-}
+${CONTROL_SERVICE}
 move_entries() { find "$1" -mindepth 1 -maxdepth 1 ! -name lost+found -exec sh -c 'to=$1; shift; mv "$@" "$to"' sh "$2" {} +; }
 swap() {
   if [ -d "$path" ] && [ ! -L "$path" ] && [ -d "$copy" ]; then
