@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto'
 import { minutes, seconds, sleep } from '../../base/clock.ts'
 import { AppError, toAppError } from '../../base/errors.ts'
 import { explain, quoteLine } from '../../base/failures/decisive-lines.ts'
+import { DETACH } from '../../cluster/detach.ts'
 import { guestScript, type Machine, runOn } from '../../cluster/machine.ts'
 import { describeBroken, parseBroken } from '../updates/repositories.ts'
 import { isRunning } from './power.ts'
@@ -17,9 +18,12 @@ export const UNCHANGED = 75
 export const FOLDER = '/var/log/jarvis-updates'
 export const LOG_BYTES = 60_000
 
+/** Only the process that makes the folder goes on to the work, so two starts at once run it once. */
+const CLAIM = guestScript('detached', 'mkdir "$1" || exit; echo $$ >"$1/pid"')
+
 /**
  * `$1`: the name of the run. `$2`: the bytes of its log that are known. The other arguments are for
- * `work`, which gets the folder of the run before them, and leaves `pid`, `log`, `exit` and `plan` there.
+ * `work`, which gets the folder of the run before them, and leaves `log`, `exit` and `plan` there.
  * Starts the run unless it has begun, in a unit or session of its own.
  * Prints `running`, `died` or `exit CODE`, then more of the log in base64, then the plan of a download.
  */
@@ -27,16 +31,17 @@ export const detachedScript = (name: string, work: string, folder = FOLDER): str
   guestScript(
     name,
     `dir=${folder}/$1 known=$2; shift 2
+${DETACH}
 if [ ! -d "$dir" ]; then
   mkdir -p ${folder} && cat >"$dir.$$" <<'END' && mv "$dir.$$" "$dir.sh" || exit ${CANNOT_WRITE}
+${CLAIM}
 ${work}
 END
   find ${folder} -mindepth 1 -maxdepth 1 -mtime +30 -exec rm -r {} +
-  systemd-run -q -p KillMode=process /bin/sh "$dir.sh" "$dir" "$@" 2>/dev/null ||
-    { setsid sh "$dir.sh" "$dir" "$@" >/dev/null 2>&1 </dev/null & }
+  systemd-run -q -p KillMode=process /bin/sh "$dir.sh" "$dir" "$@" 2>/dev/null || detach sh "$dir.sh" "$dir" "$@"
 fi
-tries=0; until [ -s "$dir/pid" ]; do [ $((tries += 1)) -le 100 ] || exit ${CANNOT_WRITE}; sleep 0.1; done
-case $(cat "/proc/$(cat "$dir/pid")/cmdline" 2>/dev/null | tr '\\000' ' ') in *"$dir"*) state=running ;; *) state=died ;; esac
+await_pid 10 || exit ${CANNOT_WRITE}
+if is_running; then state=running; else state=died; fi
 [ -s "$dir/exit" ] && state="exit $(cat "$dir/exit")"
 echo "$state"
 tail -c +$((known + 1)) "$dir/log" 2>/dev/null | head -c ${LOG_BYTES} | base64 | tr -d '\\n'; echo

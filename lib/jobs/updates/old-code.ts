@@ -121,7 +121,6 @@ export const OLD_CODE = guestScript('updates-old-code', `kind=$1\n${FIND}\nfind_
 const WORK = guestScript(
   'updates-restart-work',
   `dir=$1 kind=$2
-mkdir "$dir" || exit; echo $$ >"$dir/pid"
 exec >"$dir/log" 2>&1 </dev/null
 ${FIND}
 found=$(find_old)

@@ -179,7 +179,6 @@ apk_install() {
 const WORK = guestScript(
   'updates-work',
   `dir=$1 verb=$2; shift 2
-mkdir "$dir" || exit; echo $$ >"$dir/pid"
 export DEBIAN_FRONTEND=noninteractive UCF_FORCE_CONFFOLD=1 NEEDRESTART_SUSPEND=1
 export APT_LISTCHANGES_FRONTEND=none APT_LISTBUGS_FRONTEND=none
 get() { apt-get -qy -o DPkg::Lock::Timeout=60 -o Dpkg::Use-Pty=0 "$@"; }

@@ -1,5 +1,6 @@
 /** The run that makes, inspects and deletes the copies in a machine. Sizes in KiB. */
 import { KEPT_IN } from '../../cluster/changes/types.ts'
+import { DETACH } from '../../cluster/detach.ts'
 import { KEEPING_MARK } from '../../cluster/inside/activity.ts'
 import { guestScript } from '../../cluster/machine.ts'
 import { KEEPS_FREE_PERCENT, LARGE_DISK, LEAST_FOR_UPDATE, UPDATE_PERCENT } from './room.ts'
@@ -94,7 +95,8 @@ while [ $# -gt 0 ]; do
 done
 echo 'done' >&3`
 
-const CONTROL = `is_running() { pid=$(cat ${RUN_IN}/pid 2>/dev/null) && grep -qs ${KEEPING_MARK} "/proc/$pid/environ"; }
+const CONTROL = `dir=${RUN_IN}
+${DETACH}
 end_run() {
   is_running || return 0
   kill -KILL "-$pid"
@@ -122,9 +124,8 @@ gently=
 for way in 'systemd-run -q --scope -p CPUWeight=1 -p IOWeight=1' 'nice -n 19' 'ionice -c 3'; do
   $way true 2>/dev/null && gently="$gently $way"
 done
-${KEEPING_MARK}=1 setsid $gently sh ${RUN_IN}/work "$@" </dev/null >/dev/null 2>&1 &
-tries=0; until [ -s ${RUN_IN}/pid ]; do [ $((tries += 1)) -le 300 ] || exit 1; sleep 0.1; done
-echo end`,
+detach env ${KEEPING_MARK}=1 $gently sh ${RUN_IN}/work "$@"
+await_pid 30 && echo end`,
   )
 }
 

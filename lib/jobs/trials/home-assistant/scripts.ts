@@ -66,8 +66,7 @@ export const ORDER = guestScript('supervisor-order', `${ORDER_ALL}\norder_all "$
 
 export const ORDER_DETACHED = detachedScript(
   'supervisor-run',
-  `dir=$1; shift; umask 077
-mkdir "$dir" || exit; echo $$ >"$dir/pid"
+  `dir=$1; shift; umask 077; chmod 700 "$dir"
 ${ORDER_ALL}
 order_all "$@" >"$dir/log"
 echo $? >"$dir/exit"`,

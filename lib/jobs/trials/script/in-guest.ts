@@ -61,8 +61,7 @@ echo end`,
 const WORK = guestScript(
   'script-work',
   `dir=$1 verb=$2 name=$3 folder=$4; shift 4
-umask 077
-mkdir "$dir" || exit; echo $$ >"$dir/pid"
+umask 077; chmod 700 "$dir"
 exec 2>/dev/null
 set -f
 refuse() { printf 'refused %s %s\\n' "$1" "$2"; exit 0; }

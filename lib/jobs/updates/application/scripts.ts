@@ -88,7 +88,7 @@ const MOST_LOG_BYTES = 5_000_000
  */
 const WORK = guestScript(
   'application-work',
-  `dir=$1; mkdir "$dir" || exit; echo $$ >"$dir/pid"
+  `dir=$1
 exec >>"$dir/log" 2>&1 </dev/null
 ${PRELUDE}
 finish() { [ $1 = 0 ] || printf '\\nE: %s\\n' "$2"; echo $1 >"$dir/exit"; exit; }

@@ -235,7 +235,6 @@ const toWork = (functions: readonly string[]): string =>
   guestScript(
     'images-work',
     `dir=$1 verb=$2; shift 2
-mkdir "$dir" || exit; echo $$ >"$dir/pid"
 ( ${[PRELUDE.replace(`exit ${NO_DOCKER}`, `{ echo 'E: Docker does not run.'; exit ${UNCHANGED}; }`), COMPOSE, REMOVE_IMAGE, PULL, UP, ...functions].join('\n')}
 "$verb" "$@" ) >"$dir/log" 2>&1 </dev/null
 code=$?; for try in 1 2 3 4 5 6 7 8 9; do echo $code >"$dir/exit" && break; sleep 1; done`,

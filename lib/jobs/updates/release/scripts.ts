@@ -60,7 +60,6 @@ const COPY = '/var/cache/apt/jarvis-release'
 const WORK = guestScript(
   'release-work',
   `dir=$1 verb=$2
-mkdir "$dir" || exit; echo $$ >"$dir/pid"
 export DEBIAN_FRONTEND=noninteractive UCF_FORCE_CONFFOLD=1 NEEDRESTART_SUSPEND=1
 export APT_LISTCHANGES_FRONTEND=none APT_LISTBUGS_FRONTEND=none
 get() {

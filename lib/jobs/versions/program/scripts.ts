@@ -131,7 +131,6 @@ swap() {
 const WORK = guestScript(
   'program-work',
   `dir=$1 verb=$2 aside=$3 kept=$4 since=$5 limit=; shift 5
-mkdir "$dir" || exit; echo $$ >"$dir/pid"
 set -f
 ${[LIST_PLACE, PACK, FIND_DATA, LIST_OWN, SWAP].join('\n')}
 refuse() { echo "E: $1"; exit ${UNCHANGED}; }

@@ -7,6 +7,7 @@
 import { type Clock, sleep } from '../../../base/clock.ts'
 import { AppError } from '../../../base/errors.ts'
 import { limits } from '../../../base/limits.ts'
+import { DETACH } from '../../../cluster/detach.ts'
 import type { ExecResult } from '../../../cluster/ssh/exec.ts'
 import type { Ssh } from '../../../cluster/ssh/ssh.ts'
 
@@ -38,8 +39,7 @@ const RETRY_MS = 1000
 /** How long a container may be unreachable while a script runs in it. */
 const LOST_AFTER_MS = 60_000
 
-const FOLDER = 'd=/var/lib/jarvis/steps/$1; '
-const IS_RUNNING = `grep -qa "$d/go" "/proc/$(cat "$d/pid" 2>/dev/null)/cmdline" 2>/dev/null`
+const FOLDER = `dir=/var/lib/jarvis/steps/$1\n${DETACH}`
 
 /**
  * Arguments: name, hash, seconds, user. Standard input: the answers, a line with the mark, the script.
@@ -49,17 +49,17 @@ const IS_RUNNING = `grep -qa "$d/go" "/proc/$(cat "$d/pid" 2>/dev/null)/cmdline"
  */
 const START = `# jarvis: start a script
 set -e; umask 077; ${FOLDER}
-if ${IS_RUNNING} && [ ! -e "$d/exit" ]; then
-  [ "$(cat "$d/hash")" = "$2" ] && exit 0
-  kill -TERM "$(cat "$d/child")" 2>/dev/null || :
+if is_running && [ ! -e "$dir/exit" ]; then
+  [ "$(cat "$dir/hash")" = "$2" ] && exit 0
+  kill -TERM "$(cat "$dir/child")" 2>/dev/null || :
 fi
-rm -rf "$d"; mkdir -p "$d"; printf %s "$2" >"$d/hash"
-cat >"$d/input"
-sed '/^=== script ===$/,$d' "$d/input" >"$d/answers"
-sed '0,/^=== script ===$/d' "$d/input" >"$d/script"
-rm "$d/input"
-[ "$4" = root ] || { chown "$4" "$d/script"; chmod 711 /var/lib/jarvis /var/lib/jarvis/steps "$d"; }
-cat >"$d/go" <<'GO'
+rm -rf "$dir"; mkdir -p "$dir"; printf %s "$2" >"$dir/hash"
+cat >"$dir/input"
+sed '/^=== script ===$/,$d' "$dir/input" >"$dir/answers"
+sed '0,/^=== script ===$/d' "$dir/input" >"$dir/script"
+rm "$dir/input"
+[ "$4" = root ] || { chown "$4" "$dir/script"; chmod 711 /var/lib/jarvis /var/lib/jarvis/steps "$dir"; }
+cat >"$dir/go" <<'GO'
 cd "$1"
 {
   if [ "$3" = root ]; then set -- "$1" "$2" env HOME=/root
@@ -86,30 +86,32 @@ cd "$1"
   cat >/dev/null; : >drained
 }
 GO
-setsid sh "$d/go" "$d" "$3" "$4" </dev/null >/dev/null 2>&1 &
-echo $! >"$d/pid"`
+detach sh "$dir/go" "$dir" "$3" "$4"
+echo $! >"$dir/pid"`
 
 /** Arguments: name, offset. Waits up to 5 s for news. */
 const READ = `# jarvis: read a script
-${FOLDER}i=0
-while [ $i -lt 25 ] && [ ! -e "$d/exit" ] && ${IS_RUNNING} &&
-  [ "$(stat -c %s "$d/output" 2>/dev/null || echo 0)" -le "$2" ]; do sleep 0.2; i=$((i+1)); done
-if ${IS_RUNNING} && [ ! -e "$d/exit" ]; then s='running -'
-elif [ -e "$d/exit" ]; then s="ended $(cat "$d/exit")"
-elif [ -e "$d/hash" ]; then s='lost -'
+${FOLDER}
+i=0
+while [ $i -lt 25 ] && [ ! -e "$dir/exit" ] && is_running &&
+  [ "$(stat -c %s "$dir/output" 2>/dev/null || echo 0)" -le "$2" ]; do sleep 0.2; i=$((i+1)); done
+if is_running && [ ! -e "$dir/exit" ]; then s='running -'
+elif [ -e "$dir/exit" ]; then s="ended $(cat "$dir/exit")"
+elif [ -e "$dir/hash" ]; then s='lost -'
 else s='none -'
 fi
-echo "$s $(cat "$d/hash" 2>/dev/null)"
+echo "$s $(cat "$dir/hash" 2>/dev/null)"
 {
-  cat "$d/output"
+  cat "$dir/output"
   [ "$s" = 'running -' ] || {
-    [ ! -s "$d/left" ] || printf '\\n[%s bytes of output are left out here]\\n' "$(cat "$d/left")"
-    cat "$d/before" "$d/last"
+    [ ! -s "$dir/left" ] || printf '\\n[%s bytes of output are left out here]\\n' "$(cat "$dir/left")"
+    cat "$dir/before" "$dir/last"
   }
 } 2>/dev/null | tail -c "+$(($2+1))" 2>/dev/null | dd bs=64k count=${PIECE} iflag=count_bytes,fullblock status=none`
 
 const CANCEL = `# jarvis: cancel a script
-${FOLDER}${IS_RUNNING} && kill -TERM "$(cat "$d/child")"; :`
+${FOLDER}
+is_running && kill -TERM "$(cat "$dir/child")"; :`
 
 export type ScriptReading = {
   state: ScriptState

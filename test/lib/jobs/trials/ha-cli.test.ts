@@ -108,7 +108,7 @@ test.after(() => {
 
 const run = (script, ...args) => {
   const moved = script
-    .replace(/ PATH=\S+/, ` PATH=${root}/bin`)
+    .replace(/ PATH=\S+/g, ` PATH=${root}/bin`)
     .replaceAll('/mnt/data', `${root}/data`)
     .replaceAll('/run/supervisor', root)
     .replace('9</proc/1', `9<${root}`)

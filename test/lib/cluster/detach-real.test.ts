@@ -1,0 +1,53 @@
+/** Detached runs in a real shell. */
+import { execFile } from 'node:child_process'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import * as assert from 'uvu/assert'
+import { DETACH } from '../../../lib/cluster/detach.ts'
+import { detachedScript } from '../../../lib/jobs/steps/detached.ts'
+import { suiteNeeding } from '../../support/requirements.ts'
+import { until } from '../../support/until.ts'
+
+const test = suiteNeeding('a detached run', process.platform !== 'linux' && 'It needs Linux.')
+
+const WORK = `echo begun >>"$1/../starts"
+for _ in $(seq 300); do [ -e "$1/../go-on" ] || sleep 0.1; done
+echo 3 >"$1/exit"`
+let folder: string
+
+const sh = async (script: string, ...args: string[]): Promise<string> =>
+  (await promisify(execFile)('sh', ['-c', script, 'sh', ...args], { cwd: folder })).stdout
+const ask = async (): Promise<string> =>
+  (await sh(detachedScript('test', WORK, folder), 'run', '0')).trim()
+const assertEndsOnce = async (): Promise<void> => {
+  writeFileSync(join(folder, 'go-on'), '')
+  await until(async () => (await ask()) === 'exit 3')
+  assert.is(readFileSync(join(folder, 'starts'), 'utf8'), 'begun\n')
+}
+
+test.before.each(() => {
+  folder = mkdtempSync(join(tmpdir(), 'detached-'))
+})
+test.after.each(() => rmSync(folder, { recursive: true, force: true }))
+
+test('three starts at once run the work once', async () => {
+  assert.equal(await Promise.all([ask(), ask(), ask()]), ['running', 'running', 'running'])
+  await assertEndsOnce()
+})
+
+test('a run that an earlier release has started is followed to its end', async () => {
+  writeFileSync(join(folder, 'run.sh'), `mkdir "$1" || exit; echo $$ >"$1/pid"\n${WORK}`)
+  await sh(`setsid sh "$1.sh" "$1" >/dev/null 2>&1 </dev/null &`, join(folder, 'run'))
+  assert.is(await ask(), 'running')
+  await assertEndsOnce()
+})
+
+test('a process that only has the number of a run is not that run', async () => {
+  const script = `dir=$PWD/run; mkdir run; echo $$ >run/pid\n${DETACH}\nis_running || echo gone`
+  assert.is(await sh(script, join(folder, 'run2')), 'gone\n')
+  assert.is(await ask(), 'died')
+})
+
+test.run()
