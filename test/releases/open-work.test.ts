@@ -20,8 +20,8 @@ const { test, open } = updateSuite('the open work of a release')
 
 /** The tiny cache forces the unfinished changes onto the disk. */
 const DIES_WHILE_MIGRATING = `
-import { openDb } from './lib/db/db.ts'
-import { migrate, readMigrations } from './lib/db/migrate.ts'
+import { openDb } from './lib/base/db/db.ts'
+import { migrate, readMigrations } from './lib/base/db/migrate.ts'
 const db = await openDb(process.argv[1])
 db.exec('pragma cache_size = 1')
 const migrations = readMigrations('migrations')
