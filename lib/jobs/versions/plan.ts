@@ -9,7 +9,7 @@ import { FULL_PERCENT, findDisk, measureLack, TIGHT_PERCENT } from './room.ts'
 
 export type KeepingPlan = {
   keep: WorkingVersion[]
-  /** These programs work, so a copy of them that is outdated may be made anew. */
+  /** These versions work, and their copies are made anew. */
   renew?: WorkingVersion[]
   /** Each has the state that it gets. */
   drop: WorkingVersion[]
@@ -122,11 +122,11 @@ export const planKeeping = (situation: VersionSituation): KeepingPlan | undefine
     .slice(0, MOST_AT_ONCE)
   const drop = listDropped(kept, situation)
   const renew = kept
-    .filter((one) => hasConsent && one.kind === 'program' && isAtWork(one, inside))
-    .filter(({ id }) => !drop.some((one) => one.id === id))
-    .slice(0, MOST_AT_ONCE - keep.length)
+    .filter((one) => hasConsent && one.needsRenewal && isAtWork(one, inside))
+    .slice(0, drop.length > 0 ? 0 : MOST_AT_ONCE - keep.length)
   const dropsSetAside = setAsideBytes > 0 && measureLack(findDisk(inside), TIGHT_PERCENT) > 0
   const mayHaveFiles = kept.length > 0 || setAsideBytes > 0 || inspection?.at === 0
-  const isDue = keep.length + drop.length > 0 || dropsSetAside || (isStale && mayHaveFiles)
+  const isDue =
+    keep.length + renew.length + drop.length > 0 || dropsSetAside || (isStale && mayHaveFiles)
   return isDue ? { keep, renew, drop, dropsSetAside } : undefined
 }

@@ -24,8 +24,14 @@ const applyReport = (
   rows: string[][],
 ): WorkingVersion => {
   const [word, , kib, size] = rows.find(([, id]) => id === version.id) ?? []
-  if (word === 'kept')
-    return { ...version, state: word, bytes: toBytes(kib), installedBytes: toBytes(size) }
+  if (word === 'kept') {
+    // A renewal that has failed is tried again only after the next inspection.
+    const needsRenewal =
+      rows.some(([first, id]) => first === 'renew' && id === version.id) &&
+      !plan.renew?.some(({ id }) => id === version.id)
+    const sizes = { bytes: toBytes(kib), installedBytes: toBytes(size) }
+    return { ...version, state: word, ...sizes, needsRenewal: needsRenewal || undefined }
+  }
   if (word === 'no-room' || word === 'failed') return { ...version, state: word, bytes: 0 }
   const dropped = plan.drop.find(({ id }) => id === version.id)
   if (dropped) return { ...version, state: dropped.state, bytes: 0 }

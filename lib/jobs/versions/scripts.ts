@@ -14,7 +14,7 @@ const READ_AFTER_MINUTES = 20 * 60
 
 /** A folder has the name of a version only while it is whole, so it is renamed after its making and before its deletion. */
 const COPIES = `verify() { :; }
-is_outdated() { false; }
+needs_renewal() { false; }
 call() { ( cd "$2" && "load_$1" && shift 2 && set -f && "$@" ); }
 list_files() { ( cd "$1" && shift && find . -type f ! -name '.jarvis-*' -exec "$@" {} + | sort ); }
 sweep() { rm -rf .half; }
@@ -25,6 +25,7 @@ is_whole() {
   [ "$(list_files "./$1" md5sum)" = "$(cat "./$1/.jarvis-sums")" ] || return
   touch "./$1/.jarvis-sums" || :
 }
+report_renewal() { ! call "$kind" "./$1" needs_renewal || echo "renew $1" >&3; }
 report_kept() {
   [ "$size" -le "$largest" ] || largest=$size
   echo "kept $1 $(du -sk "./$1" | cut -f1) $size" >&3
@@ -74,7 +75,7 @@ sweep
 for id in *; do
   read -r kind size <"./$id/.jarvis-kind" || kind=
   case $wanted in
-    *" $id "*) if is_whole "$id"; then call "$kind" "./$id" verify; report_kept "$id"; else discard "$id"; fi ;;
+    *" $id "*) if is_whole "$id"; then call "$kind" "./$id" verify; report_kept "$id"; report_renewal "$id"; else discard "$id"; fi ;;
     *) [ -z "$kind" ] || discard "$id" ;;
   esac
 done
@@ -88,7 +89,7 @@ while [ $# -gt 0 ]; do
   kind=$1 id=$2 count=$3; shift 3
   words=
   for n in $(seq "$count"); do words="$words \\"\\\${$n}\\""; done
-  if [ -d "./$id" ]; then call "$kind" "./$id" is_outdated && eval "make_copy $words" 2>>${RUN_IN}/errors; sweep
+  if [ -d "./$id" ]; then call "$kind" "./$id" needs_renewal && eval "make_copy $words" 2>>${RUN_IN}/errors; sweep
   elif eval "make_copy $words" 2>>${RUN_IN}/errors; then report_kept "$id" && sweep
   else sweep; echo "$why $id" >&3; fi
   shift "$count"

@@ -10,7 +10,7 @@ export type VersionKeeper = {
    * Shell functions, which run with `set -f` in an empty folder that only root can read. `measure ARGS` prints the
    * KiB that the installed version takes. `keep ARGS` writes its copy into the present folder, and fails if another
    * version is installed by its end. The optional `verify` runs in the folder of a whole copy at each inspection, and renews
-   * its notes on the data. Notes lie in files `.jarvis-*`, which the checksums leave out. The optional `is_outdated` runs
+   * its notes on the data. Notes lie in files `.jarvis-*`, which the checksums leave out. The optional `needs_renewal` runs
    * there while the version works. If it succeeds, a new copy takes the place of this one once it is whole.
    */
   functions: string

@@ -65,7 +65,11 @@ list_data() {
   done
 }
 measure() { list_program "$@" | awk '$1 != "data" { sum += $2 + 2048 } END { printf "%d\\n", sum / 1024 }'; }
-is_outdated() { [ ! -e has-no-secrets ] && while read -r path; do [ -e "$path" ] || return; done <data; }
+needs_renewal() {
+  [ ! -e has-no-secrets ] || return
+  while read -r path; do [ -n "$(find -H "$path" -type f -size +0 -print -quit)" ] || return; done <data
+  grep '^part' manifest | cut -f 5 | while read -r path; do [ -e "$path" ] || [ -L "$path" ] || exit; done
+}
 keep() {
   is_installed "$@" && list_program "$@" >manifest && list_data >data && : >has-no-secrets || return
   { grep -v '^data' manifest | cut -f 5; grep '^data' manifest | cut -f 5 | while read -r path; do [ ! -d "$path" ] || echo "$path"; done; } >members

@@ -70,7 +70,7 @@ test('a new version has worked only after a proved start that follows its instal
 test('only the copy of a program that works may be made anew', () => {
   const listRenewed = (inside, hasConsent = true) =>
     planKeeping({
-      versions: [former, version('2')],
+      versions: [former, version('2', { needsRenewal: true }), version('3', { subject: '/opt/b' })],
       inside,
       hasConsent,
       poolLack: 0,

@@ -121,13 +121,15 @@ test('a copy holds no settings and no private file, and going back leaves them a
 
 test('a copy that may hold settings is outdated, but only while the program has its data', async () => {
   const kept = await keep()
-  const script = guestScript('test', `set -f\n${programKeeper.functions}\ncd "$1"; is_outdated`)
-  const isOutdated = async () => (await run(script, kept)).code === 0
-  assert.not.ok(await isOutdated())
+  const script = guestScript('test', `set -f\n${programKeeper.functions}\ncd "$1"; needs_renewal`)
+  const needsRenewal = async () => (await run(script, kept)).code === 0
+  assert.not.ok(await needsRenewal())
   await sh(`rm ${kept}/has-no-secrets`)
-  assert.ok(await isOutdated())
-  await sh('rm .env')
-  assert.not.ok(await isOutdated())
+  assert.ok(await needsRenewal())
+  await sh('mv dist/index.html /tmp')
+  assert.not.ok(await needsRenewal())
+  await sh('mv /tmp/index.html dist; : >.env')
+  assert.not.ok(await needsRenewal())
 })
 
 test('a program does not go back without settings that its copy has left out', async () => {

@@ -17,7 +17,7 @@ const test = suiteNeeding(
 const START = buildStart({
   program: {
     functions:
-      'measure() { echo "$1"; }\nkeep() { sh -c "$2"; }\nverify() { pwd >../../verified; false; }\nis_outdated() { [ -e again ]; }',
+      'measure() { echo "$1"; }\nkeep() { sh -c "$2"; }\nverify() { pwd >../../verified; false; }\nneeds_renewal() { [ -e again ]; }',
   },
 })
 let disk: string
@@ -112,7 +112,10 @@ test('an outdated copy stays until its successor is whole', async () => {
     ...copy('b', 'false'),
     ...copy('c', 'echo two >file'),
   ]
-  assert.match(await run('a b c d', anew), /^(kept .*\n){4}inspected\ndone/)
+  assert.match(
+    await run('a b c d', anew),
+    /^kept a .*\nrenew a\nkept b .*\nrenew b\nkept c .*\nkept d .*\nrenew d\ninspected\ndone/,
+  )
   assert.is(sh('echo $(cat versions/*/file; ls -A versions)'), 'two one one one a b c d\n')
 })
 
