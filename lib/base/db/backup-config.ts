@@ -5,7 +5,7 @@ import { dirname, relative, resolve } from 'node:path'
 import type { Config } from '../config/config.ts'
 import { siteEntries } from '../config/sites.ts'
 import { readConfigFile } from '../config/yaml-file.ts'
-import { decodeText } from '../input/text.ts'
+import { decodeText, whyNotText } from '../input/text.ts'
 import { documentOf, textOfDocument } from '../yaml/document.ts'
 import type { Attached } from './attachments.ts'
 
@@ -115,9 +115,11 @@ export const planConfig = (
     isEdited = true
     return [{ path: resolve(folder, moved), content }]
   })
+  // A file in another encoding would lose characters for good, so its owner converts and adjusts it.
+  const canEdit = !whyNotText(decodeText(original))
   const itself = {
     path: target,
-    content: isEdited ? Buffer.from(textOfDocument(document)) : original,
+    content: isEdited && canEdit ? Buffer.from(textOfDocument(document)) : original,
   }
   const changed = [...named, itself].filter(({ path, content }) => !hasContent(path, content))
   const differing = overwrite ? [] : changed.map(({ path }) => path).filter(existsSync)
