@@ -39,8 +39,9 @@ const REWORDED: readonly [kinds: RegExp, former: string, today: string][] = [
   [/^node\.hot$/, 'coretemp', 'CPU'],
 ]
 
-/** The sentence of a failed check named its results, or the guest of its service. */
-const FORMER_OUTAGE = /\bdown: |^(: )?in \d+ \S+, /
+/** The sentence of a failed check named its results, or the state or the guest of its service. */
+const FORMER_OUTAGE =
+  /\bdown: |^(: )?in \d+ \S+, |(service|container) is (stopped|running)|running but not|card of its guest/
 
 const hasWords = (text: string, words: string): boolean =>
   new RegExp(`(?<![a-z])${words.replace(/[^\w ]/g, '\\$&')}(?![a-z])`).test(text)

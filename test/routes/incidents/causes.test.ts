@@ -234,13 +234,13 @@ test('checks that fail before the one that they depend on end up in its incident
   )
 })
 
-test('a runbook of the owner keeps its incident and its former words', async () => {
+test('a runbook of the owner keeps its incident', async () => {
   for (const [problem, contains, cause] of [
     ['node.lost', 'is offline', ({ scenarios }) => scenarios.on('no-quorum')],
     ['service.failed', 'mnt-nas.mount', ({ scenarios }) => scenarios.on('mount-failed')],
     [
       'check.down',
-      'running but not responding',
+      'cannot be reached over the network',
       ({ world }) =>
         [302, 303].map((vmid) =>
           Object.assign(insideOf(world.guest(vmid)), { firewall: 'outside' }),
