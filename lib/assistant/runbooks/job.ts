@@ -106,6 +106,7 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<Input> => 
     if (verdict.is === 'works' || hasMovedOn()) return verdict.is === 'works'
     // The last look may show the service just started, and the alert would then name the wrong next step.
     await look
+    site.cluster.lookAgain()
     const code = verdict.is === 'unsure' && isOver(input) ? 'unsure' : 'persists'
     throw new AppError('failed', `After the repair, ${verdict.text}.`, { code })
   }

@@ -770,6 +770,8 @@ const play = async (stage: Stage, browser: Browser, one: Case) => {
   await stage.cluster.readNow(topicOf(kind))
   assert.ok(await waitFor(stage, find), 'the rules do not find it')
   const { incident } = find()!
+  // Readings that end at the same moment are judged in the next pass of the rules.
+  await stage.pass(seconds(1))
   await byHand?.(stage)
 
   const calls = async (tools: string[], path: string, fields = {}) => {
