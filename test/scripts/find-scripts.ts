@@ -32,7 +32,7 @@ const getName = (node?: AnyNode | null): unknown => {
 
 const isUsedAsScript = (node: AnyNode, parent: AnyNode): boolean => {
   if (parent.type === 'Property') return getName(parent.key) === 'script' && parent.value === node
-  if (parent.type === 'VariableDeclarator') return getName(parent.id) === 'script'
+  if (parent.type === 'VariableDeclarator') return /^(?:script|WORK)$/.test(`${getName(parent.id)}`)
   if (parent.type === 'CallExpression')
     return (
       /^(?:guestScript|exec)$/.test(`${getName(parent.callee)}`) && parent.arguments[1] === node

@@ -118,9 +118,7 @@ find_old() {
 export const OLD_CODE = guestScript('updates-old-code', `kind=$1\n${FIND}\nfind_old`)
 
 /** Without a unit of its own, the run would end with the unit that has started it. */
-const WORK = guestScript(
-  'updates-restart-work',
-  `dir=$1 kind=$2
+const WORK = `dir=$1 kind=$2
 exec >"$dir/log" 2>&1 </dev/null
 ${FIND}
 found=$(find_old)
@@ -134,8 +132,7 @@ for unit in $(printf '%s\\n' "$found" | sed -n 's/^old //p'); do
   printf '%s %s\\n' $end "$unit" >>"$dir/plan"
 done
 find_old | sed 's/^old /held /' >>"$dir/plan"
-echo 0 >"$dir/exit"`,
-)
+echo 0 >"$dir/exit"`
 
 export const RESTART = detachedScript('updates-restart', WORK)
 

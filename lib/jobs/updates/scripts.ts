@@ -176,9 +176,7 @@ apk_install() {
 }`
 
 /** needrestart could restart the unit that runs dpkg. A node keeps apt's cache, for a downgrade by hand. */
-const WORK = guestScript(
-  'updates-work',
-  `dir=$1 verb=$2; shift 2
+const WORK = `dir=$1 verb=$2; shift 2
 export DEBIAN_FRONTEND=noninteractive UCF_FORCE_CONFFOLD=1 NEEDRESTART_SUSPEND=1
 export APT_LISTCHANGES_FRONTEND=none APT_LISTBUGS_FRONTEND=none
 get() { apt-get -qy -o DPkg::Lock::Timeout=60 -o Dpkg::Use-Pty=0 "$@"; }
@@ -204,8 +202,7 @@ ${APT_BACK}
 ${APK_WORK}
 if command -v apt-get >/dev/null; then manager=apt; else manager=apk; fi
 "\${manager}_$verb" "$@" >"$dir/log" 2>&1 </dev/null
-echo $? >"$dir/exit"`,
-)
+echo $? >"$dir/exit"`
 
 /** Its arguments are `download`, `subset` or `install`, and then the packages. `APT_BACK` adds four verbs. */
 export const RUN = detachedScript('updates-run', WORK)

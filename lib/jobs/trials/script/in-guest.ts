@@ -58,9 +58,7 @@ end_script || refuse still-runs "$name"
 echo end`,
 )
 
-const WORK = guestScript(
-  'script-work',
-  `dir=$1 verb=$2 name=$3 folder=$4; shift 4
+const WORK = `dir=$1 verb=$2 name=$3 folder=$4; shift 4
 umask 077; chmod 700 "$dir"
 exec 2>/dev/null
 set -f
@@ -80,8 +78,7 @@ ${PUT_BACK}
 put_back "$@"
   )
 esac >"$dir/plan"
-echo 0 >"$dir/exit"`,
-)
+echo 0 >"$dir/exit"`
 
 const DETACHED = detachedScript('script-run', WORK)
 const DETACHED_ON_DATA_DISK = detachedScript('script-run', WORK, RUNS_ON_DATA_DISK)

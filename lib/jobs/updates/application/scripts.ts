@@ -86,9 +86,7 @@ const MOST_LOG_BYTES = 5_000_000
  * Any other failure leaves the file `failed`: the snapshot stays, and the checks decide on the rollback.
  * The engine writes the address of the guest into /etc/motd at each run.
  */
-const WORK = guestScript(
-  'application-work',
-  `dir=$1
+const WORK = `dir=$1
 exec >>"$dir/log" 2>&1 </dev/null
 ${PRELUDE}
 finish() { [ $1 = 0 ] || printf '\\nE: %s\\n' "$2"; echo $1 >"$dir/exit"; exit; }
@@ -113,7 +111,6 @@ changed() { find ${PROGRAMS} -xdev -newer "$dir/pid"; find /etc -xdev ! -type d 
 has_changed() { [ "$(running)" != "$before" ] || [ -n "$(changed | head -n 1)" ]; }
 case $code in 75|113|114) has_changed || finish ${UNCHANGED} "$said" ;; *) ! has_changed || finish 1 "$said"; esac
 printf '%s\\n' "$said" >"$dir/error" && touch "$dir/failed" || finish 1 "$said"
-finish 0`,
-)
+finish 0`
 
 export const RUN = detachedScript('application-run', WORK)

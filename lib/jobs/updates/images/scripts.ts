@@ -232,13 +232,10 @@ const BACK = `back() {
 
 /** After a pull that has filled the disk, containerd frees it only some seconds later. */
 const toWork = (functions: readonly string[]): string =>
-  guestScript(
-    'images-work',
-    `dir=$1 verb=$2; shift 2
+  `dir=$1 verb=$2; shift 2
 ( ${[PRELUDE.replace(`exit ${NO_DOCKER}`, `{ echo 'E: Docker does not run.'; exit ${UNCHANGED}; }`), COMPOSE, REMOVE_IMAGE, PULL, UP, ...functions].join('\n')}
 "$verb" "$@" ) >"$dir/log" 2>&1 </dev/null
-code=$?; for try in 1 2 3 4 5 6 7 8 9; do echo $code >"$dir/exit" && break; sleep 1; done`,
-  )
+code=$?; for try in 1 2 3 4 5 6 7 8 9; do echo $code >"$dir/exit" && break; sleep 1; done`
 
 /** The first argument of the run names one of its shell `functions`, which may call `compose`, `pull` and `up`. */
 export const defineDockerRun = (functions: readonly string[]): string =>

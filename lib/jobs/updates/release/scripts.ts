@@ -57,9 +57,7 @@ const COPY = '/var/cache/apt/jarvis-release'
  * Debian 13 no longer reads /etc/sysctl.conf (section 5.1). It renames many libraries (libssl3 to libssl3t64),
  * which debootstrap has marked as installed by hand, so that mark does not count for a library.
  */
-const WORK = guestScript(
-  'release-work',
-  `dir=$1 verb=$2
+const WORK = `dir=$1 verb=$2
 export DEBIAN_FRONTEND=noninteractive UCF_FORCE_CONFFOLD=1 NEEDRESTART_SUSPEND=1
 export APT_LISTCHANGES_FRONTEND=none APT_LISTBUGS_FRONTEND=none
 get() {
@@ -105,8 +103,7 @@ install() {
   apt-get clean; return 0
 }
 "$verb" >"$dir/log" 2>&1 </dev/null
-echo $? >"$dir/exit"`,
-)
+echo $? >"$dir/exit"`
 
 /** Its argument is `download` or `install`. */
 export const RUN = detachedScript('release-run', WORK)

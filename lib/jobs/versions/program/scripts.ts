@@ -128,9 +128,7 @@ swap() {
  * Takes `back`, `undo` or `undo_later`, the folder for the newer files, the folder of the copy, the time of the update in seconds,
  * and the units. A stop also ends the units that require these units, so the script starts all that its stop has ended.
  */
-const WORK = guestScript(
-  'program-work',
-  `dir=$1 verb=$2 aside=$3 kept=$4 since=$5 limit=; shift 5
+const WORK = `dir=$1 verb=$2 aside=$3 kept=$4 since=$5 limit=; shift 5
 set -f
 ${[LIST_PLACE, PACK, FIND_DATA, LIST_OWN, SWAP].join('\n')}
 refuse() { echo "E: $1"; exit ${UNCHANGED}; }
@@ -181,7 +179,6 @@ undo_later() {
   undo "$@"
 }
 ("$verb" "$@") >"$dir/log" 2>&1 </dev/null
-echo $? >"$dir/exit"`,
-)
+echo $? >"$dir/exit"`
 
 export const RUN = detachedScript('program-run', WORK)
