@@ -25,10 +25,12 @@ const applyReport = (
 ): WorkingVersion => {
   const [word, , kib, size] = rows.find(([, id]) => id === version.id) ?? []
   if (word === 'kept') {
-    // A renewal that has failed is tried again only after the next inspection.
+    // A run that renews names no further copy, so a renewal that has failed waits for the next inspection.
+    const { renew = [] } = plan
+    const isLeft = version.needsRenewal && !renew.some(({ id }) => id === version.id)
     const needsRenewal =
       rows.some(([first, id]) => first === 'renew' && id === version.id) &&
-      !plan.renew?.some(({ id }) => id === version.id)
+      (renew.length === 0 || isLeft)
     const sizes = { bytes: toBytes(kib), installedBytes: toBytes(size) }
     return { ...version, state: word, ...sizes, needsRenewal: needsRenewal || undefined }
   }
