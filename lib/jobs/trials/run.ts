@@ -37,6 +37,7 @@ const REFUSALS = {
   'no-quorum': 'This node has no quorum, so Jarvis leaves its network and firewall alone.',
   unguarded:
     'Jarvis could not set the timer that takes this change back, so it has changed nothing.',
+  'not-restarted': '{subject} has refused to restart, and still runs as before.',
   compose: 'Docker Compose could not start {subject}.',
   stack:
     'The stack of {subject} is down, and only Portainer knows its name. Start it in Portainer.',

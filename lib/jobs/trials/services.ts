@@ -108,14 +108,18 @@ done
 echo end`,
 )
 
-/** Takes `KIND:NAME`. A start that fails shows in the states. */
+/** Takes `KIND:NAME`. A start that fails shows in the states, but an init script of OpenRC may refuse to stop. */
 const RESTART = guestScript(
   'revert-restart',
   `${PRELUDE}
+${SHOW_UNIT}
 ${CONTROL_SERVICE}
 trap - HUP PIPE
 case " $*" in *' unit:'*) systemctl daemon-reload; esac
-for service; do control restart "$service" --no-block; done
+for service; do
+  control restart "$service" --no-block || [ "$service" = "container:$name" ] ||
+    case $(show_unit "$name") in Init=openrc*ActiveState=active*) refuse not-restarted "$name"; esac
+done
 echo end`,
 )
 

@@ -65,4 +65,12 @@ PLAY`)
   assert.is(await play(3), '1 ActiveState=inactive shop restart')
 })
 
+test('OpenRC: a trial fails if its service refuses to restart and runs on', async () => {
+  await sh(`mv /run/systemd/system /run/systemd/aside; mkdir /run/openrc; : >/run/openrc/softlevel
+echo '[ "$2" != restart ]' >/usr/local/bin/rc-service; chmod +x /usr/local/bin/rc-service`)
+  const error = await startServices(run, [{ ...shop, how: 'restart' }]).catch((thrown) => thrown)
+  await sh('rm -r /run/openrc /usr/local/bin/rc-service; mv /run/systemd/aside /run/systemd/system')
+  assert.is(error.details?.rule, 'not-restarted')
+})
+
 test.run()
