@@ -38,15 +38,31 @@ const findHost = (proxy: string, host: string, site: OutageSite): MachineState |
   )
 }
 
+/** Compose projects may have services of one name, and a proxy reaches that of its own project. */
+const findContainer = (
+  { machine, service }: Placed,
+  host: string,
+  site: OutageSite,
+): string | undefined => {
+  const all = site.insideOf(machine)?.containers ?? []
+  const project = all.find(({ name }) => name === service.name)?.member?.project
+  const named = all.filter(({ name }) => namesContainer(host, name))
+  const choices = [
+    named.filter(({ name }) => name.toLowerCase() === host),
+    named.filter(({ member }) => project && member?.project === project),
+    named,
+  ]
+  return choices.find((some) => some.length === 1)?.[0]?.name
+}
+
 const follow = (
-  proxy: string,
+  own: Placed,
   { host, port }: ProxyUpstream,
   site: OutageSite,
 ): Pick<ProxySite, 'machine' | 'application'> => {
-  const container = site.insideOf(proxy)?.containers?.find(({ name }) => namesContainer(host, name))
-  if (container)
-    return { application: { machine: proxy, service: { kind: 'container', name: container.name } } }
-  const machine = findHost(proxy, host, site)
+  const name = findContainer(own, host, site)
+  if (name) return { application: { machine: own.machine, service: { kind: 'container', name } } }
+  const machine = findHost(own.machine, host, site)
   if (!machine) return {}
   const key = machineKey(machine)
   const server = site.insideOf(key)?.servers?.find(({ ports }) => ports.includes(port))
@@ -74,15 +90,18 @@ export const findProxySite = (state: CheckState, site: OutageSite): ProxySite | 
     .filter((host) => !isIP(host.replace(/^\[|\]$/g, '')))
   let others: Placed[] | undefined
   const upstream = served.find((one) => one.name === name)?.upstream
+  const own = { machine: proxy, service }
+  const found = upstream && follow(own, upstream, site)
+  // Beside containers, a name or address that Jarvis cannot place may be an alias of any of them.
+  const isKnown = found?.application || found?.machine || !site.insideOf(proxy)?.containers?.length
   return {
-    ...(upstream && follow(proxy, upstream, site)),
-    upstream,
+    ...found,
+    upstream: isKnown ? upstream : undefined,
     isShared: new Set([...served.map((one) => one.name), ...checked]).size > 1,
     listOthers: () =>
       (others ??= served.flatMap(
         (one) =>
-          (one.name !== name && one.upstream && follow(proxy, one.upstream, site).application) ||
-          [],
+          (one.name !== name && one.upstream && follow(own, one.upstream, site).application) || [],
       )),
   }
 }
