@@ -57,8 +57,14 @@ export const bootSystem = async (shared: string) => {
         done({ code: Number(error?.code ?? 0), said: said.trim() }),
       )
     })
-  const isSystemd = (pid: string) =>
-    /^\d+$/.test(pid) && readFileSync(`/proc/${pid}/comm`, 'utf8') === 'systemd\n'
+  /** Before systemd, the child is a short-lived helper, which may end before its name is read. */
+  const isSystemd = (pid: string) => {
+    try {
+      return /^\d+$/.test(pid) && readFileSync(`/proc/${pid}/comm`, 'utf8') === 'systemd\n'
+    } catch {
+      return false
+    }
+  }
   /** Nothing is worth a shutdown, which has no time limit. The kernel ends all processes with the first one. */
   const close = async () => {
     const first = nspawn.exitCode === null ? Number(init()) : 0
