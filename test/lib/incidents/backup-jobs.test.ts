@@ -35,6 +35,8 @@ test('a run that is missed is a warning, until the guest is backed up', async ()
   await stage.skip(due - stage.clock.now() + minutes(30))
   assert.equal(stateOf(stage, 302).job!.missed, undefined)
   await stage.skip(hours(1))
+  // The list of backups ends after the poll, and is judged in the next pass of the rules.
+  await stage.pass(seconds(1))
   assert.ok(said(stage).includes('302 adguard has missed a scheduled backup'), said(stage).join())
   const guest = { node: 'pve', kind: 'lxc', vmid: 302 } as const
   await (await stage.proxmox.guests.backup(guest, { storage: 'cluster-backup' })).outcome

@@ -89,6 +89,8 @@ test('every fault leads to its fix or its reason in three clicks', async () => {
       deadEnds.push(...found.map((kind) => `${name} ${target}: ${kind}`))
       stage.scenarios.off(name)
       await stage.skip(minutes(1))
+      // The last looks are judged in the next pass of the rules.
+      await stage.pass(seconds(1))
       // The next daemon causes the same problem.
       if (each) await waitFor(stage, () => added().length === 0)
     }
