@@ -23,7 +23,7 @@ type Options = {
 }
 type Disk = { hostKey: string; publicKey: string; scripts: PlayedScripts }
 
-const APT_WITHOUT_DNS = 'echo Temporary failure resolving deb.debian.org\nexit 100\n'
+const APT_WITHOUT_DNS = 'echo Temporary failure resolving the mirror\nexit 100\n'
 
 export const playedContainers = async (options: Options): Promise<MachineKind> => {
   const { world, clock, port, openSshServer } = options

@@ -34,7 +34,12 @@ export const openEnvironments = (connected: ForEnvironments, onStop: OnStop) => 
   const { db, clock, log, jobs, proxmox, ssh } = connected
   if (!hasSshKey) return undefined
   const environments = createEnvironments({
-    ...{ db, clock, log, jobs, proxmox, ssh },
+    db,
+    clock,
+    log,
+    jobs,
+    proxmox,
+    ssh,
     backups: connected.clusterJobs,
     files: connected.environmentFiles,
     identity: createIdentity(machines.ssh.identity),

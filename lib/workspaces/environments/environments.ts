@@ -256,7 +256,9 @@ export const createEnvironments = (options: EnvironmentsOptions): Environments =
     closePorts: ({ id, settings: before }, settings, by) =>
       jobs.start(kinds.closePorts, { id, settings, before }, by),
     closing: createClosing({
-      ...{ clock, log, list: store.list },
+      clock,
+      log,
+      list: store.list,
       canClose: (environment) => !openJob(environment) && !planClosing(environment).whyNot,
       jobsOf: ({ name }) => jobs.latestOn(CLOSING_JOB, targetOf(name)),
     }),

@@ -195,6 +195,7 @@ const listPortSteps = (job: Job): string[] =>
   namesOf(job).filter((name: string) => [CLOSE, OPEN].includes(name))
 const findWarning = async (name: string) => {
   await t.stage.pass(minutes(1))
+  // The warning waits this long on the scenario's clock, so that a closing can come first.
   await t.stage.skip(minutes(4))
   const object = `guest/${t.stage.environments.named(name).vmid}`
   return t.stage.incidents
