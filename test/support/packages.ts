@@ -104,7 +104,7 @@ const needs: Need[] = [
     wantedBy:
       /test\/(docs|docker\/run|lib\/cluster\/checks\/beside-curl|lib\/jobs\/updates\/images-real)|ha-cli/,
   },
-  { path: '/bin/busybox', pack: 'busybox', wantedBy: /ha-cli/ },
+  { path: '/bin/busybox', pack: 'busybox', wantedBy: /ha-cli|versions\/filter/ },
   // certutil, with which Chromium is told whom to trust.
   { path: '/usr/bin/certutil', pack: 'libnss3-tools', wantedBy: /test\/browser\/https/ },
   {

@@ -24,8 +24,6 @@ export type WorkingVersion = InstalledVersion & {
   /** Only `kept` has a copy. The others say why there is none. */
   state: 'kept' | 'waiting' | 'no-room' | 'failed' | 'freed'
   bytes: number
-  /** The last inspection has found that its copy must be made anew. */
-  needsRenewal?: boolean | undefined
   /** What `measure` has found. */
   installedBytes?: number | undefined
   /** It was installed at least from `seenAt` to `replacedAt`, so a backup from that time has it. */

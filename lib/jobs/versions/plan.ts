@@ -9,8 +9,6 @@ import { FULL_PERCENT, findDisk, measureLack, TIGHT_PERCENT } from './room.ts'
 
 export type KeepingPlan = {
   keep: WorkingVersion[]
-  /** These versions work, and their copies are made anew. */
-  renew?: WorkingVersion[]
   /** Each has the state that it gets. */
   drop: WorkingVersion[]
   /** The programs that going back has set aside go now, and not after a week. */
@@ -121,12 +119,8 @@ export const planKeeping = (situation: VersionSituation): KeepingPlan | undefine
     .sort((a, b) => ORDER.indexOf(a.kind) - ORDER.indexOf(b.kind))
     .slice(0, MOST_AT_ONCE)
   const drop = listDropped(kept, situation)
-  const renew = kept
-    .filter((one) => hasConsent && one.needsRenewal && isAtWork(one, inside))
-    .slice(0, drop.length > 0 ? 0 : MOST_AT_ONCE - keep.length)
   const dropsSetAside = setAsideBytes > 0 && measureLack(findDisk(inside), TIGHT_PERCENT) > 0
   const mayHaveFiles = kept.length > 0 || setAsideBytes > 0 || inspection?.at === 0
-  const isDue =
-    keep.length + renew.length + drop.length > 0 || dropsSetAside || (isStale && mayHaveFiles)
-  return isDue ? { keep, renew, drop, dropsSetAside } : undefined
+  const isDue = keep.length + drop.length > 0 || dropsSetAside || (isStale && mayHaveFiles)
+  return isDue ? { keep, drop, dropsSetAside } : undefined
 }

@@ -24,16 +24,8 @@ const applyReport = (
   rows: string[][],
 ): WorkingVersion => {
   const [word, , kib, size] = rows.find(([, id]) => id === version.id) ?? []
-  if (word === 'kept') {
-    // A run that renews names no further copy, so a renewal that has failed waits for the next inspection.
-    const { renew = [] } = plan
-    const isLeft = version.needsRenewal && !renew.some(({ id }) => id === version.id)
-    const needsRenewal =
-      rows.some(([first, id]) => first === 'renew' && id === version.id) &&
-      (renew.length === 0 || isLeft)
-    const sizes = { bytes: toBytes(kib), installedBytes: toBytes(size) }
-    return { ...version, state: word, ...sizes, needsRenewal: needsRenewal || undefined }
-  }
+  if (word === 'kept')
+    return { ...version, state: word, bytes: toBytes(kib), installedBytes: toBytes(size) }
   if (word === 'no-room' || word === 'failed') return { ...version, state: word, bytes: 0 }
   const dropped = plan.drop.find(({ id }) => id === version.id)
   if (dropped) return { ...version, state: dropped.state, bytes: 0 }
@@ -59,12 +51,7 @@ const listArguments = (site: JobSite, guest: Machine, plan: KeepingPlan): string
     `${Math.floor(measurePoolRoom(listPools(site, guest)) / 1024)}`,
     plan.dropsSetAside ? 'drop' : 'leave',
     staying.map(({ id }) => id).join(' '),
-    ...[...plan.keep, ...(plan.renew ?? [])].flatMap(({ kind, id, args }) => [
-      kind,
-      id,
-      `${args.length}`,
-      ...args,
-    ]),
+    ...plan.keep.flatMap(({ kind, id, args }) => [kind, id, `${args.length}`, ...args]),
   ]
 }
 

@@ -3,7 +3,13 @@ import { KEPT_IN } from '../../cluster/changes/types.ts'
 import { DETACH } from '../../cluster/detach.ts'
 import { KEEPING_MARK } from '../../cluster/inside/activity.ts'
 import { guestScript } from '../../cluster/machine.ts'
-import { KEEPS_FREE_PERCENT, LARGE_DISK, LEAST_FOR_UPDATE, UPDATE_PERCENT } from './room.ts'
+import {
+  FULL_PERCENT,
+  KEEPS_FREE_PERCENT,
+  LARGE_DISK,
+  LEAST_FOR_UPDATE,
+  UPDATE_PERCENT,
+} from './room.ts'
 import { VERSIONS_IN, type VersionKeeper } from './types.ts'
 
 /** The files of a run lie in memory, so that it can also free a full disk. */
@@ -14,7 +20,7 @@ const READ_AFTER_MINUTES = 20 * 60
 
 /** A folder has the name of a version only while it is whole, so it is renamed after its making and before its deletion. */
 const COPIES = `verify() { :; }
-needs_renewal() { false; }
+filter() { false; }
 call() { ( cd "$2" && "load_$1" && shift 2 && set -f && "$@" ); }
 list_files() { ( cd "$1" && shift && find . -type f ! -name '.jarvis-*' -exec "$@" {} + | sort ); }
 sweep() { rm -rf .half; }
@@ -25,7 +31,7 @@ is_whole() {
   [ "$(list_files "./$1" md5sum)" = "$(cat "./$1/.jarvis-sums")" ] || return
   touch "./$1/.jarvis-sums" || :
 }
-report_renewal() { ! call "$kind" "./$1" needs_renewal || echo "renew $1" >&3; }
+write_sums() { list_files "$1" stat -c '%s %n' >"$1/.jarvis-sizes" && list_files "$1" md5sum >"$1/.jarvis-sums"; }
 report_kept() {
   [ "$size" -le "$largest" ] || largest=$size
   echo "kept $1 $(du -sk "./$1" | cut -f1) $size" >&3
@@ -53,11 +59,25 @@ make_copy() {
   kill "$guarding"
   [ ! -e ${RUN_IN}/full ] && has_room 0 || return
   why=failed
-  [ "$code" = 0 ] &&
-    list_files "$stage" stat -c '%s %n' >"$stage/.jarvis-sizes" &&
-    list_files "$stage" md5sum >"$stage/.jarvis-sums" &&
-    echo "$kind $size" >"$stage/.jarvis-kind" &&
-    { [ ! -d "./$id" ] || mv "./$id" .half/.former; } && mv "$stage" "./$id"
+  [ "$code" = 0 ] && write_sums "$stage" && echo "$kind $size" >"$stage/.jarvis-kind" && mv "$stage" "./$id"
+}`
+
+/**
+ * One rename makes the filtered files count, and the next run moves those that a kill has left. The folder of the copy
+ * stays in place, and going back locks it while it reads.
+ */
+const FILTERING = `move_filtered() {
+  for stage in .filtered/*; do
+    [ ! -d "./\${stage#*/}" ] || find "$stage" -type f -exec flock "./\${stage#*/}" sh -c 'mv -f "$@" "$0"' "./\${stage#*/}" {} + || return
+  done
+  rm -rf .filtered
+}
+filter_copy() {
+  stage=.half/$id
+  read -r kind size <"./$id/.jarvis-kind" && mkdir -p "$stage" && call "$kind" "$stage" filter "$PWD/$id" || return 0
+  for file in "./$id"/*; do [ -e "$stage/\${file##*/}" ] || cp -p "$file" "$stage" || return 0; done
+  write_sums "$stage" && sync -f "$stage" && mv .half .filtered || return 0
+  move_filtered
 }`
 
 const MAIN = `trap : TERM
@@ -72,16 +92,21 @@ for folder in ${KEPT_IN}/*-job-*/program* ${KEPT_IN}/*-job-*/folders; do
 done
 mkdir -p ${VERSIONS_IN} && cd -P ${VERSIONS_IN} || exit
 sweep
+move_filtered || exit
 for id in *; do
   read -r kind size <"./$id/.jarvis-kind" || kind=
   case $wanted in
-    *" $id "*) if is_whole "$id"; then call "$kind" "./$id" verify; report_kept "$id"; report_renewal "$id"; else discard "$id"; fi ;;
+    *" $id "*) if is_whole "$id"; then call "$kind" "./$id" verify; report_kept "$id"; else discard "$id"; fi ;;
     *) [ -z "$kind" ] || discard "$id" ;;
   esac
 done
 echo inspected >&3
 total=$(df -Pk . | awk 'NR == 2 { print $2 }')
-floor=$(((total < ${LARGE_DISK / 1024} ? total : ${LARGE_DISK / 1024}) * ${KEEPS_FREE_PERCENT} / 100))
+[ "$total" -le ${LARGE_DISK / 1024} ] || total=${LARGE_DISK / 1024}
+reserve=$((total * ${FULL_PERCENT} / 100))
+[ "$reserve" -ge $(($(read_free) - pool)) ] || reserve=$(($(read_free) - pool))
+[ "$aside" = drop ] || for id in *; do filter_copy 2>>${RUN_IN}/errors || exit; sweep; done
+floor=$((total * ${KEEPS_FREE_PERCENT} / 100))
 for least in ${LEAST_FOR_UPDATE / 1024} $(($(read_free) - pool)); do
   [ "$floor" -ge "$least" ] || floor=$least
 done
@@ -89,7 +114,7 @@ while [ $# -gt 0 ]; do
   kind=$1 id=$2 count=$3; shift 3
   words=
   for n in $(seq "$count"); do words="$words \\"\\\${$n}\\""; done
-  if [ -d "./$id" ]; then call "$kind" "./$id" needs_renewal && eval "make_copy $words" 2>>${RUN_IN}/errors; sweep
+  if [ -d "./$id" ]; then :
   elif eval "make_copy $words" 2>>${RUN_IN}/errors; then report_kept "$id" && sweep
   else sweep; echo "$why $id" >&3; fi
   shift "$count"
@@ -119,7 +144,7 @@ export const buildStart = (keepers: Record<string, Pick<VersionKeeper, 'function
 umask 077
 end_run
 rm -rf ${RUN_IN} && mkdir ${RUN_IN} && cat >${RUN_IN}/work <<'JARVIS_WORK' || exit
-${[...loaders, COPIES, MAKING, MAIN].join('\n')}
+${[...loaders, COPIES, MAKING, FILTERING, MAIN].join('\n')}
 JARVIS_WORK
 gently=
 for way in 'systemd-run -q --scope -p CPUWeight=1 -p IOWeight=1' 'nice -n 19' 'ionice -c 3'; do

@@ -10,8 +10,8 @@ export type VersionKeeper = {
    * Shell functions, which run with `set -f` in an empty folder that only root can read. `measure ARGS` prints the
    * KiB that the installed version takes. `keep ARGS` writes its copy into the present folder, and fails if another
    * version is installed by its end. The optional `verify` runs in the folder of a whole copy at each inspection, and renews
-   * its notes on the data. Notes lie in files `.jarvis-*`, which the checksums leave out. The optional `needs_renewal` runs
-   * there while the version works. If it succeeds, a new copy takes the place of this one once it is whole.
+   * its notes on the data. Notes lie in files `.jarvis-*`, which the checksums leave out. The optional `filter COPY` writes
+   * the files that are to replace those of a whole copy, and fails if that copy stays as it is. It may call `has_room KIB`.
    */
   functions: string
 }

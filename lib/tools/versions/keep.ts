@@ -78,7 +78,7 @@ const prepareRun = (
   const { vmid, node } = guest
   const label = nameMachine(guest)
   const { versions } = site.changes
-  const { keep = [], renew = [], drop = [] } = plan ?? {}
+  const { keep = [], drop = [] } = plan ?? {}
   const describe = (hasDeleted = false): string => {
     const kept = versions.of(key).filter(({ state }) => state === 'kept')
     if (kept.length > 0) return `Jarvis keeps ${count(kept.length, 'version')} ${namePlace(guest)}.`
@@ -96,8 +96,7 @@ const prepareRun = (
   }
   const mustGiveWay = (): boolean => !clusterJobs.versionConsent.read() || isHeld()
   const carryOut = async ({ stopped, closing }: Signals): Promise<WriteOutcome> => {
-    const mustEnd = (): boolean =>
-      stopped.aborted || (keep.length + renew.length > 0 && mustGiveWay())
+    const mustEnd = (): boolean => stopped.aborted || (keep.length > 0 && mustGiveWay())
     try {
       const isDone = await runKeeping(site, guest, plan!, { signal: closing, mustEnd })
       return isDone ? { result: 'ok' } : { result: 'failed', text: 'the run was interrupted' }

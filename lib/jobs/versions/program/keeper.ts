@@ -44,13 +44,62 @@ END {
   }
 }`
 
+/** The copy of a program that has not worked since its update stays this long too. */
+const SPARED_MINUTES = 14 * 24 * 60
+
+/** The rows of an older manifest lack the seventh field, and `MARK_SECRETS` appends the eighth. */
+const PICK_PLACE = String.raw`BEGIN { FS = OFS = "\t" }
+index($5 "/", place "/") == 1 { $7 = $7; print }`
+
+/** Reads the rows as `MARK_SECRETS` gives them, and prints the paths of the manifest that are marked or left out there. */
+const FIND_SECRETS = String.raw`BEGIN { FS = "\t" }
+FILENAME == "marked" { if ($1 == "data") secret[$5]; listed[$5]; next }
+$1 != "data" && ($5 in secret || !($5 in listed)) { print $5 }`
+
+/** A secret keeps its row, because going back removes code that the manifest lacks. */
+const REWRITE_MANIFEST = String.raw`BEGIN { FS = "\t" }
+FILENAME == "secrets" { secret[$0]; next }
+FILENAME == "marked" { if ($1 == "data") marked[$5] = $0; next }
+!($5 in secret) { print; next }
+$5 in marked { print marked[$5] }`
+
 /**
- * Both functions take `STAMP:PATH` for each place. `manifest` lists the archive in its order. `data` has the
- * databases, settings and filled folders without which the program must not start. A copy without the file
- * `has-no-secrets` is made anew while its version works and has its data. Otherwise it may be the only way back, and stays until it expires.
+ * Takes the files out of an older copy that a new one would not hold. A file that the machine has lost may exist only here,
+ * so it is spared for a while. Some versions of tar damage an archive when they delete from it, so the rest is compared.
+ * Going back takes the time of the manifest for that of the copy.
+ */
+const FILTER = `is_filled() { [ -n "$(find -H "$1" -type f -size +0 -print -quit)" ]; }
+list_spared() {
+  awk -F '\\t' '$1 == "data" && $2 > 0 { print $5 }' marked | grep -xFf found | while read -r path; do is_filled "$path" || echo "$path"; done >spared
+  [ -s spared ] || return 0
+  [ -e "$1/.jarvis-spared" ] || touch "$1/.jarvis-spared" || return
+  [ -z "$(find "$1/.jarvis-spared" -mmin +${SPARED_MINUTES})" ] || : >spared
+}
+sum_archive() {
+  { tar -tvz --full-time --numeric-owner -f "$@" || echo "$1"; } | tr -s ' ' | md5sum
+  { tar -xOz -f "$@" || echo "$1"; } | md5sum
+}
+filter() {
+  while read -r place; do
+    awk -v place="$place" '${PICK_PLACE}' "$1/manifest" | awk -v place="$place" '${MARK_SECRETS}' || return
+  done <"$1/places" >marked
+  awk '${FIND_SECRETS}' marked "$1/manifest" >found && [ -s found ] && has_room $(($(du -sk "$1" | cut -f 1) * 11 / 10)) &&
+    list_spared "$1" && grep -vxFf spared found >secrets && tar -tzf "$1/program.tar.gz" --quoting-style=literal >packed || return
+  cut -c2- secrets | grep -xFf - packed >names
+  gzip -dc "$1/program.tar.gz" | tar --delete -b 1 -f - --no-recursion --no-unquote --verbatim-files-from -T names | gzip -1 >program.tar.gz &&
+    [ "$(sum_archive program.tar.gz)" = "$(sum_archive "$1/program.tar.gz" --anchored --no-wildcards -X names)" ] &&
+    stat -c %s program.tar.gz >size && grep -vxFf secrets "$1/members" >members &&
+    awk '${REWRITE_MANIFEST}' secrets marked "$1/manifest" >manifest && touch -r "$1/manifest" manifest &&
+    { list_data | grep -xFf secrets | cat "$1/data" - >data; } && rm marked found spared secrets packed names
+}`
+
+/**
+ * `measure` and `keep` take `STAMP:PATH` for each place. `manifest` lists the archive in its order. `data` has the
+ * databases, settings and filled folders without which the program must not start.
  */
 const FUNCTIONS = `${LIST_PLACE}
 ${PACK}
+${FILTER}
 limit=
 list_program() {
   for one; do
@@ -61,17 +110,12 @@ is_installed() { for one; do [ "$(stamp_place "\${one#*:}" | cut -d ' ' -f 2)" =
 sum_code() { grep '^code' | sort | md5sum; }
 list_data() {
   grep '^data' manifest | cut -f 5 | grep -viE '/(${DISPOSABLE})$' | while read -r path; do
-    [ -z "$(find -H "$path" -type f -size +0 -print -quit)" ] || echo "$path"
+    ! is_filled "$path" || echo "$path"
   done
 }
 measure() { list_program "$@" | awk '$1 != "data" { sum += $2 + 2048 } END { printf "%d\\n", sum / 1024 }'; }
-needs_renewal() {
-  [ ! -e has-no-secrets ] || return
-  while read -r path; do [ -n "$(find -H "$path" -type f -size +0 -print -quit)" ] || return; done <data
-  grep '^part' manifest | cut -f 5 | while read -r path; do [ -e "$path" ] || [ -L "$path" ] || exit; done
-}
 keep() {
-  is_installed "$@" && list_program "$@" >manifest && list_data >data && : >has-no-secrets || return
+  is_installed "$@" && list_program "$@" >manifest && list_data >data || return
   { grep -v '^data' manifest | cut -f 5; grep '^data' manifest | cut -f 5 | while read -r path; do [ ! -d "$path" ] || echo "$path"; done; } >members
   pack "$PWD/program.tar.gz" <members
   [ $? -le 1 ] && stat -c %s program.tar.gz >size && printf '%s\\n' "$@" | tee stamps | cut -d : -f 2 >places &&

@@ -12,7 +12,7 @@ import { LIST_OWN } from './own-files.ts'
  */
 const LIST_TRANSIENT = String.raw`list_transient() {
   cut -f 8 "$kept/manifest" | grep . | sort -u | while read -r folder; do
-    stat -c %.9W "$folder" "$kept/manifest" | sort -nC &&
+    { stat -c %.9W "$folder"; stat -c %.9Y "$kept/manifest"; } | sort -nC &&
       find "$folder" -maxdepth 1 -cnewer "$kept/manifest" ! -newerct "@$since" '(' -samefile "$folder" -o -type f ! -perm -o=r ')' -printf '%p\t%H\n'
   done 2>/dev/null | awk -F '\t' 'NR == FNR { folder[$5] = $8; next }
     $1 == $2 || !($1 in folder) { turns_over[$2] }
@@ -142,6 +142,7 @@ list_present() { while read -r place; do list_place "$place"; done <places; }
 has_room() { [ "$(df -Pk "$1" | awk 'NR == 2 { print $4 }')" -gt $(($2 + 10240)) ]; }
 back() {
   ! is_updating || refuse 'The updater is still running.'
+  [ ! -d "$kept" ] || { exec 9<"$kept"; flock 9; }
   gzip -t "$kept/program.tar.gz" || { rm -f "$kept/size"; refuse 'The kept copy is damaged.'; }
   (umask 077; mkdir -p "$aside") && cd "$aside" && touch going wanted reowned || refuse 'The disk is full or read-only.'
   find_data >data; ! grep -q '^lost' data || refuse "The data in $(sed -n 's/^lost //p' data | head -n 1) is gone."

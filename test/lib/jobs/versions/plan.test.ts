@@ -67,19 +67,6 @@ test('a new version has worked only after a proved start that follows its instal
   )
 })
 
-test('only the copy of a program that works may be made anew', () => {
-  const listRenewed = (inside, hasConsent = true) =>
-    planKeeping({
-      versions: [former, version('2', { needsRenewal: true }), version('3', { subject: '/opt/b' })],
-      inside,
-      hasConsent,
-      poolLack: 0,
-      now: NOW,
-    }).renew.map(({ id }) => id)
-  assert.equal(listRenewed(look()), ['2'])
-  assert.equal([listRenewed(look({ fails: true })), listRenewed(look(), false)], [[], []])
-})
-
 test('a version that is back keeps its copy, and an id cannot name another folder', () => {
   const [back] = follow([former], version('1'), {})
   assert.equal([back.state, back.replacedAt, back.seenAt], ['kept', undefined, NOW])

@@ -13,6 +13,7 @@ import { packageKeeper } from '../../../../lib/jobs/versions/packages/keeper.ts'
 import { programKeeper } from '../../../../lib/jobs/versions/program/keeper.ts'
 import { FIND_SET_ASIDE, INSPECT, RUN } from '../../../../lib/jobs/versions/program/scripts.ts'
 import { locateVersion } from '../../../../lib/jobs/versions/types.ts'
+import { LIST_WITH_SECRETS } from '../../../support/older-copies.ts'
 import { FIND_FILES_PATIENTLY } from '../../../support/patient-survey.ts'
 import { suiteNeeding } from '../../../support/requirements.ts'
 import { bootSystem, noSystemd } from '../../../support/systemd.ts'
@@ -119,17 +120,18 @@ test('a copy holds no settings and no private file, and going back leaves them a
   assert.is(found, 'new\n1.0\ncode')
 })
 
-test('a copy that may hold settings is outdated, but only while the program has its data', async () => {
-  const kept = await keep()
-  const script = guestScript('test', `set -f\n${programKeeper.functions}\ncd "$1"; needs_renewal`)
-  const needsRenewal = async () => (await run(script, kept)).code === 0
-  assert.not.ok(await needsRenewal())
-  await sh(`rm ${kept}/has-no-secrets`)
-  assert.ok(await needsRenewal())
-  await sh('mv dist/index.html /tmp')
-  assert.not.ok(await needsRenewal())
-  await sh('mv /tmp/index.html dist; : >.env')
-  assert.not.ok(await needsRenewal())
+test('an older copy that is filtered after its update goes back, and leaves the settings alone', async () => {
+  await putSecrets()
+  const [version] = programKeeper.list({ services: [await survey()] })
+  const kept = locateVersion(version.id)
+  await runKeeper(programKeeper, version, LIST_WITH_SECRETS)
+  await sh(`release 2.10; put new ${SETTINGS} server/mail.json; rm server/secrets.js`)
+  const filter = `${programKeeper.functions}\nhas_room() { :; }\ncd "$(mktemp -d)" && filter "$1" && mv ./* "$1"`
+  assert.is((await run(guestScript('test', filter), kept)).code, 0)
+  assert.is(await sh(`tar xOf ${kept}/program.tar.gz | grep -c Quince7Jam || :`), '0')
+  await go('back', kept)
+  const found = await sh(`cat ${SETTINGS} server/mail.json | uniq; cat index.js server/secrets.js`)
+  assert.is(found, 'new\n1.0\ncode')
 })
 
 test('a program does not go back without settings that its copy has left out', async () => {

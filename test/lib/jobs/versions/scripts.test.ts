@@ -17,7 +17,7 @@ const test = suiteNeeding(
 const START = buildStart({
   program: {
     functions:
-      'measure() { echo "$1"; }\nkeep() { sh -c "$2"; }\nverify() { pwd >../../verified; false; }\nneeds_renewal() { [ -e again ]; }',
+      'measure() { echo "$1"; }\nkeep() { sh -c "$2"; }\nverify() { pwd >../../verified; false; }',
   },
 })
 let disk: string
@@ -97,26 +97,6 @@ test('damaged and unwanted copies go, and a folder of the owner stays', async ()
   assert.match(await run('cut flipped whole gone'), /^kept whole \d+ 10\ninspected\ndone/)
   assert.equal(listCopies(), ['own', 'whole'])
   assert.match(sh('cat verified'), /whole$/m, 'the keeper has renewed the notes of the whole copy')
-})
-
-test('an outdated copy stays until its successor is whole', async () => {
-  const OUTDATED = 'echo one >file; : >again'
-  await run('', [
-    ...copy('a', OUTDATED),
-    ...copy('b', OUTDATED),
-    ...copy('c'),
-    ...copy('d', OUTDATED),
-  ])
-  const anew = [
-    ...copy('a', 'echo two >file'),
-    ...copy('b', 'false'),
-    ...copy('c', 'echo two >file'),
-  ]
-  assert.match(
-    await run('a b c d', anew),
-    /^kept a .*\nrenew a\nkept b .*\nrenew b\nkept c .*\nkept d .*\nrenew d\ninspected\ndone/,
-  )
-  assert.is(sh('echo $(cat versions/*/file; ls -A versions)'), 'two one one one a b c d\n')
 })
 
 test('a program that was set aside is counted, and goes after a week', async () => {
