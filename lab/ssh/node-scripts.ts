@@ -37,8 +37,17 @@ const inNetworkOfGuest: Script = (args, { node }, world, text) => {
   return (guest && answerInside(text, args, inGuest(guest, world), world)) ?? { code: 1 }
 }
 
+const closePorts: Script = ([vmid = ''], _, world) => {
+  const guest = world.guest(vmid)
+  if (!guest) return failure(`Configuration file for ${vmid} does not exist`)
+  if (guest.nodeLacksNft) return failure('Neither the container nor its node has nftables.')
+  guest.closedFromNode = guest.states.at(-1)?.status
+  return lines('end')
+}
+
 const scripts: Record<string, Script> = {
   pvesh,
+  'close-ports': closePorts,
   'find-stray': (_, { node }) => lines(node.share?.isUnmounted ? 'stray' : 'empty'),
   'move-stray': () => ({}),
   'ha-maintenance': haMaintenance,

@@ -249,6 +249,10 @@ export type Guest = {
   keys?: string
   /** A played container resolves no names, so its scripts that use apt fail. */
   lacksDns?: boolean
+  /** Its node cannot close its ports. */
+  nodeLacksNft?: boolean
+  /** Its status when its node last closed its ports. */
+  closedFromNode?: string | undefined
   /** Open ports of a played container → ports on 127.0.0.1. Undefined: all show a demo page. */
   ports?: Record<number, number>
   /** Configuration from its creation; undefined for the default guests. */

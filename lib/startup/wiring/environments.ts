@@ -17,7 +17,6 @@ import {
   CLOSING_JOB,
   describeClosing,
   listFailedTries,
-  MAX_TRIES,
 } from '../../workspaces/environments/services/closing.ts'
 import type { Needs } from './services.ts'
 
@@ -75,7 +74,7 @@ export const listOpenEnvironments = (db: Db, { cluster }: Site): Scene['openEnvi
       if (!cluster.guest(vmid)?.tags.includes(OWN_TAG)) return []
       const jobs = createJobStore(db).list({ kind: CLOSING_JOB, target: targetOf(name) })
       const tries = listFailedTries(environment, jobs)
-      const failure = tries[0] && { text: tries[0].text ?? '', isLast: tries.length >= MAX_TRIES }
+      const failure = tries[0] && { text: tries[0].text ?? '', isLast: false }
       return { name, vmid, ports, failure }
     })
 
@@ -93,7 +92,11 @@ export const scheduleEnvironments = ({
     environments.leases.check(actions),
   )
   schedule.every('environments: close ports', { seconds: 60 }, () =>
-    environments.closing.check(closingActions(tools)),
+    environments.closing.check({
+      ...closingActions(tools),
+      tell: (message, name) =>
+        alerts.tell({ ...message, url: alerts.link(paths.environment(name)) }),
+    }),
   )
   schedule.every('environments: check services', { seconds: 60 }, () =>
     checks.provide(environments.services.checks()),

@@ -1,4 +1,4 @@
-/** Closes the open ports of a running environment, and applies nothing else of its file. */
+/** Closes the open ports of an environment, and applies nothing else of its file. */
 import { randomUUID } from 'node:crypto'
 import * as z from 'zod'
 import { seconds } from '../../base/clock.ts'
@@ -7,6 +7,7 @@ import type { ClosingActions } from '../../workspaces/environments/services/clos
 import { defineActionTool, type PreparedAction } from '../define-tool.ts'
 import { PROPOSABLE_CHANGE } from '../presets.ts'
 import type { ToolExecutor, ToolRequest } from '../types.ts'
+import { environmentStop } from './power.ts'
 import {
   environmentsOf,
   fingerprintOf,
@@ -22,7 +23,7 @@ export const environmentClosePorts = defineActionTool({
   name: 'environment_close_ports',
   title: 'Close the ports of an environment',
   description:
-    'Closes the ports at which the services of a running environment can be reached around their login. Applies nothing else of its file.',
+    'Closes the ports at which the services of an environment can be reached around their login. Applies nothing else of its file.',
   topic: 'environments',
   // The server calls it by itself; people apply the file.
   hidden: true,
@@ -61,7 +62,10 @@ export const environmentClosePorts = defineActionTool({
       fingerprint: `${fingerprintOf(environments, environment)}|${JSON.stringify(settings.closed_ports)}`,
       plan: {
         before: `${label} can be reached around its login.`,
-        calls: ['in the container: install nftables if it is missing, and load its rules'],
+        calls: [
+          "on its node: write the rules to its disk, with the node's nftables if it has none, and load them if it runs",
+          'in the container, if that fails: install nftables if it is missing, and load the rules',
+        ],
         expected: `The ports of ${label} let in only those whom its services allow.`,
         undo: 'set "expose: lan" or "expose: none" in its file, and apply it',
       },
@@ -82,16 +86,26 @@ const CLOSER: Requester = {
   obeysLimits: false,
 }
 
-export const closingActions = (tools: Pick<ToolExecutor, 'call' | 'dryRun'>): ClosingActions => {
-  const requestFor = (name: string): ToolRequest => ({
-    tool: environmentClosePorts.name,
+export const closingActions = (
+  tools: Pick<ToolExecutor, 'call' | 'dryRun'>,
+): Omit<ClosingActions, 'tell'> => {
+  const requestFor = (name: string, tool: string = environmentClosePorts.name): ToolRequest => ({
+    tool,
     args: { name },
     caller: CLOSER,
     // No call depends on the result of another, so the error of one must not taint the next. The taint of a session expires.
     context: `session/closing ${randomUUID()}`,
   })
+  const mayRun = async (request: ToolRequest): Promise<boolean> =>
+    (await tools.dryRun(request)).verdict.verdict === 'run'
   return {
-    mayClose: async (name) => (await tools.dryRun(requestFor(name))).verdict.verdict === 'run',
+    mayClose: (name) => mayRun(requestFor(name)),
     close: (name) => tools.call(requestFor(name)),
+    async shutDown(name) {
+      const request = requestFor(name, environmentStop.name)
+      if (!(await mayRun(request))) return false
+      const { state } = await tools.call(request)
+      return state === 'done' || state === 'running'
+    },
   }
 }

@@ -5,7 +5,9 @@ import { stepTitle } from '../../base/display-names.ts'
 import { parseDuration } from '../../base/input/values.ts'
 import type { Environment } from '../../workspaces/environments/build/store.ts'
 import { rereadForBuild } from '../../workspaces/environments/changed-file.ts'
+import type { Environments } from '../../workspaces/environments/environments.ts'
 import { whyNotContinued } from '../../workspaces/environments/job-kinds.ts'
+import { listOpenPorts } from '../../workspaces/environments/services/closed-ports.ts'
 import { describeLease } from '../../workspaces/environments/state.ts'
 import { defineActionTool, type PreparedAction } from '../define-tool.ts'
 import { PROPOSABLE_CHANGE } from '../presets.ts'
@@ -65,7 +67,7 @@ export const environmentStart = defineActionTool({
         expected: `${label} runs.`,
         undo: 'environment_stop',
       },
-      whyNot: whyNotStarted(environment, context.clock.now()),
+      whyNot: whyNotStarted(environment, context.clock.now()) ?? whyOpen(environments, environment),
       ...followJob(context, name, () => environments.start(environment, jobRequester(onBehalfOf))),
     }
   },
@@ -79,6 +81,11 @@ const whyNotStarted = (environment: Environment, now: number): string | undefine
   const isOver = endsAt !== undefined && endsAt <= now && !deletesAtEnd
   return isOver ? `The lease of ${name} has ended. Extend it first.` : undefined
 }
+
+const whyOpen = (environments: Environments, environment: Environment): string | undefined =>
+  listOpenPorts(environment.settings).length > 0 && !environments.planClosing(environment).whyNot
+    ? `${environment.name} could be reached around its login. Apply its file, which closes its ports and starts it.`
+    : undefined
 
 export const environmentStop = defineActionTool({
   name: 'environment_stop',
@@ -95,6 +102,8 @@ export const environmentStop = defineActionTool({
     },
     taint: 'if suspicious',
     ...PROPOSABLE_CHANGE,
+    // Jarvis shuts down an environment whose ports he cannot close.
+    exemptions: ['asking at level 3'],
   },
   words: {
     action: 'Stop {label}',

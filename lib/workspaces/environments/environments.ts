@@ -199,12 +199,17 @@ export const createEnvironments = (options: EnvironmentsOptions): Environments =
     const { kind } = isTemplate ? kinds.prepare : kinds.build
     return jobs.list({ kind, target: targetOf(name), limit: 1 })[0]
   }
+  const isRunning = ({ vmid }: Environment): boolean | undefined => {
+    const condition = vmid === undefined ? undefined : options.conditionOf(vmid)
+    return condition === 'running' || condition === 'stopped' ? condition === 'running' : undefined
+  }
   const planClosing: Environments['planClosing'] = (environment) => {
-    const { name, vmid, readyAt, isTemplate } = environment
+    const { name, readyAt, isTemplate } = environment
     const { settings, changes } = rereadForClosing(options.files, environment)
     if (readyAt === undefined) return { settings, whyNot: `The build of ${name} is not complete.` }
-    if (isTemplate || vmid === undefined || options.conditionOf(vmid) !== 'running')
-      return { settings, whyNot: `${name} does not run.` }
+    if (isTemplate) return { settings, whyNot: `${name} is a template.` }
+    if (isRunning(environment) === undefined)
+      return { settings, whyNot: `Jarvis cannot see the container of ${name}.` }
     return changes.length > 0 ? { settings } : { settings, whyNot: `${name} has no port to close.` }
   }
 
@@ -253,13 +258,22 @@ export const createEnvironments = (options: EnvironmentsOptions): Environments =
     apply: ({ id, settings: before }, settings, by) =>
       jobs.start(kinds.apply, { id, settings, before }, by),
     planClosing,
-    closePorts: ({ id, settings: before }, settings, by) =>
-      jobs.start(kinds.closePorts, { id, settings, before }, by),
+    closePorts(environment, settings, by) {
+      const { id, settings: before } = environment
+      const wasRunning = isRunning(environment) === true
+      return jobs.start(kinds.closePorts, { id, settings, before, wasRunning }, by)
+    },
     closing: createClosing({
       clock,
       log,
       list: store.list,
       canClose: (environment) => !openJob(environment) && !planClosing(environment).whyNot,
+      isRunning: (environment) => isRunning(environment) === true,
+      isInUse: (environment) =>
+        findUse(shell, hostNameOf(environment)).then(
+          ({ now }) => now.length > 0,
+          () => false,
+        ),
       jobsOf: ({ name }) => jobs.latestOn(CLOSING_JOB, targetOf(name)),
     }),
     async findWork(environment) {

@@ -11,6 +11,7 @@ import type { BuildServices } from './build/services.ts'
 import { type BuildInput, buildSteps, closingSteps, startSteps } from './build/steps.ts'
 import type { Environment, EnvironmentStore } from './build/store.ts'
 import { templateSteps } from './build/template-steps.ts'
+import type { ClosingInput } from './services/closing.ts'
 
 export const targetOf = (name: string) => keyOf('environment', name)
 
@@ -49,12 +50,8 @@ const requestAgain = (kind: string, { settings: { name } }: BuildInput): FollowU
 const recordPorts = (store: EnvironmentStore, { steps, input }: Job): void => {
   const { id, settings, before } = input as BuildInput & Partial<ApplyInput>
   const state = steps.find(({ name }) => name === CLOSE_PORTS || name === OPEN_PORTS)?.state
-  const present = store.find(id)
-  if (!present || (state !== 'done' && state !== 'skipped')) return
-  const closed_ports = (state === 'done' ? settings : before)?.closed_ports
-  store.setSettings(id, { ...present.settings, closed_ports })
-  // Storing settings would bring back a deletion that the lease has dropped.
-  store.change(id, { deletesAtEnd: present.deletesAtEnd })
+  if (state !== 'done' && state !== 'skipped') return
+  store.setClosedPorts(id, (state === 'done' ? settings : before)?.closed_ports)
 }
 
 type Others = {
@@ -108,7 +105,7 @@ export const defineKinds = (services: BuildServices, { beingDeleted, isOutdated 
     build: kind('build', 'Build', buildSteps),
     prepare: kind('prepare', 'Preparation', templateSteps),
     apply: kind<ApplyInput>('apply', 'Change', applySteps),
-    closePorts: kind<ApplyInput>('close-ports', 'Closing of the ports', closingSteps),
+    closePorts: kind<ClosingInput>('close-ports', 'Closing of the ports', closingSteps),
     start: kind('start', 'Start', startSteps),
     stop: kind('stop', 'Stop', stopSteps),
     reset: kind<ResetInput>('reset', 'Reset', resetSteps),

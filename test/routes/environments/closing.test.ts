@@ -67,6 +67,8 @@ const leaveOpen = (name: string, ...exposes: string[]): void => {
   createEnvironmentStore(stage.db).change(id, { usedAt: stage.clock.now() })
 }
 const settingsOf = (name: string) => stage.environments.named(name).settings
+const guestOf = (name: string) => stage.world.guest(stage.environments.named(name).vmid)
+const statusOf = (name: string): string => guestOf(name).states.at(-1).status
 const triesOf = (name: string): Job[] =>
   stage.jobs.list({ kind: 'environment-close-ports', target: `environment/${name}` })
 const warningOf = (name: string) =>
@@ -107,17 +109,43 @@ test('a file with mistakes keeps no port open', async () => {
   assert.equal(settingsOf('typo').closed_ports, { 3000: 'login' })
 })
 
-test('a stopped environment stays off, and is closed when it runs again', async () => {
+test('a stopped environment is closed while it is off', async () => {
   await build('off')
   await finish('environment_stop', 'off')
   await stage.pass(minutes(1))
   leaveOpen('off', 'login')
-  await stage.pass(minutes(3))
-  const { states } = stage.world.guest(stage.environments.named('off').vmid)
-  assert.equal([triesOf('off'), states.at(-1).status], [[], 'stopped'])
-  await finish('environment_start', 'off')
   await stage.pass(minutes(2))
   assert.equal(settingsOf('off').closed_ports, { 3000: 'login' })
+  assert.equal([guestOf('off').closedFromNode, statusOf('off')], ['stopped', 'stopped'])
+})
+
+test('a start waits for the closing, and an apply and a reset close before they start', async () => {
+  await build('early')
+  await finish('environment_stop', 'early')
+  await stage.pass(minutes(1))
+  stage.schedule.stop()
+  try {
+    leaveOpen('early', 'login')
+    const request = { tool: 'environment_start', args: { name: 'early' }, caller: person }
+    assert.match(JSON.stringify(await during(stage.tools.dryRun(request))), 'Apply its file')
+    await finish('environment_apply', 'early')
+    assert.is(guestOf('early').closedFromNode, 'stopped')
+    guestOf('early').closedFromNode = undefined
+    await finish('environment_reset', 'early', { name: 'early', backUp: false })
+    assert.equal([guestOf('early').closedFromNode, statusOf('early')], ['stopped', 'running'])
+  } finally {
+    stage.schedule.start()
+  }
+})
+
+test('either the node or the container is enough to close them', async () => {
+  for (const [name, fault] of Object.entries({ nodns: 'lacksDns', nonft: 'nodeLacksNft' })) {
+    await build(name)
+    guestOf(name)[fault] = true
+    leaveOpen(name, 'login')
+    await stage.pass(minutes(2))
+    assert.equal(settingsOf(name).closed_ports, { 3000: 'login' })
+  }
 })
 
 test('STOP holds it back until it is released', async () => {
@@ -141,25 +169,29 @@ test('an agent works on while its ports are closed', async () => {
   assert.is(stage.claude.run(data.run).endedAt, undefined)
 })
 
-test('it gives up after three failures, also across a restart, and the warning says why', async () => {
+test('after three failures it shuts the environment down and says why, and its tries go on', async () => {
   await build('offline')
-  stage.world.guest(stage.environments.named('offline').vmid).lacksDns = true
+  Object.assign(guestOf('offline'), { lacksDns: true, nodeLacksNft: true })
   leaveOpen('offline', 'login')
-  await stage.pass(minutes(6))
-  assert.match(JSON.stringify(warningOf('offline')), 'will try again')
-  await stage.pass(minutes(20))
+  await stage.pass(minutes(8))
+  assert.match(JSON.stringify(warningOf('offline')), /will try again.*cannot resolve names/)
   stage.schedule.stop()
   await stage.restart()
+  stage.alerts.tell = (message: AlertMessage) => told.push(message)
   startSchedule()
-  await stage.pass(minutes(13))
-  assert.equal(
-    triesOf('offline').map(({ state }) => state),
-    ['failed', 'failed', 'failed'],
-  )
-  const warning = warningOf('offline')
-  assert.match(JSON.stringify(warning), /has given up.*cannot resolve names/)
-  assert.is(warning.step.button.call.tool, 'environment_apply')
+  await stage.pass(minutes(30), () => told.at(-1).subject === 'Jarvis has shut down offline')
+  assert.match(told.at(-1).text, /could not close port 3000.*cannot resolve names.*files stay/)
+  assert.equal([triesOf('offline').length, statusOf('offline')], [3, 'stopped'])
   assert.equal(stage.jobs.needingAttention(), [])
+
+  await stage.pass(minutes(30))
+  assert.is(triesOf('offline').length, 6)
+  guestOf('offline').nodeLacksNft = false
+  await stage.pass(minutes(25), () => settingsOf('offline').closed_ports !== undefined)
+  assert.equal(
+    [settingsOf('offline').closed_ports, statusOf('offline')],
+    [{ 3000: 'login' }, 'stopped'],
+  )
 })
 
 test.run()

@@ -16,12 +16,16 @@ const SIZES = ['cores', 'memory', 'swap', 'onboot'] as const
 
 export const applySteps = (services: BuildServices, { before, settings }: ApplyInput): Step[] => {
   const [old, wanted] = [before.platform, settings.platform]
-  const scripts = findNewScripts(before, settings).map((one) => scriptStep(services, one))
+  const scripts = findNewScripts(before, settings)
   const steps: Step[] = []
   if (SIZES.some((key) => old[key] !== wanted[key]) || String(old.tags) !== String(wanted.tags))
     steps.push(configureStep(services, before))
   if (wanted.disk > old.disk) steps.push(growStep(services))
-  if (scripts.length > 0) steps.push(...bringUpSteps(services), ...scripts)
+  if (scripts.length > 0)
+    steps.push(
+      ...bringUpSteps(services, scripts),
+      ...scripts.map((one) => scriptStep(services, one)),
+    )
   steps.push({
     name: 'Store the settings',
     isDone: () => false,

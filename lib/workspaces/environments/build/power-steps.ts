@@ -67,12 +67,13 @@ export const resetSteps = (services: BuildServices, input: ResetInput): Step[] =
       services.store.setSettings(input.id, { ...input.settings, closed_ports })
     },
   },
-  ...bringUpSteps(services),
-  ...[
-    ...(input.before ? findPortSteps(input.before, input.settings) : []),
-    ...scriptsAtStart(input.settings),
-  ].map((one) => scriptStep(services, one)),
+  ...stepsAfterRollback(services, input),
 ]
+
+const stepsAfterRollback = (services: BuildServices, { before, settings }: ResetInput): Step[] => {
+  const scripts = [...(before ? findPortSteps(before, settings) : []), ...scriptsAtStart(settings)]
+  return [...bringUpSteps(services, scripts), ...scripts.map((one) => scriptStep(services, one))]
+}
 
 /** Starts a container that was shut down for its backup. Undefined if the rollback may have begun. */
 export const windUpSaving = async (

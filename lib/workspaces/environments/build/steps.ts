@@ -8,7 +8,9 @@ import type { HostKey } from '../../../cluster/ssh/host-keys.ts'
 import type { JobStep, StepContext } from '../../../jobs/types.ts'
 import type { ResolvedEnvironment } from '../files/schema.ts'
 import { fillSecrets, secretsOf } from '../files/secret-references.ts'
+import { hasClosedPorts } from '../services/closed-ports.ts'
 import { snapshotStep } from './clean-state.ts'
+import { closeFromNode } from './close-from-node.ts'
 import { changesAfterCreation, featureList, featuresOfRoot } from './container-settings.ts'
 import { createContainer, wasCreated } from './create-container.ts'
 import { getTemplate } from './download-template.ts'
@@ -19,6 +21,7 @@ import { OWN_TAG } from './ownership.ts'
 import type { Placement } from './placement.ts'
 import { placeBuild } from './plan.ts'
 import {
+  CLOSE_PORTS,
   type ProvisionStep,
   portSteps,
   provisionSteps,
@@ -42,7 +45,8 @@ export const buildSteps = (services: BuildServices, { settings }: BuildInput): S
     createStep(services),
     markStep(services),
     ...(featuresOfRoot(settings).length > 0 ? [featureStep(services)] : []),
-    startStep(services),
+    // A copy starts the services of its source.
+    startStep(services, (context) => placementOf(context)?.source !== undefined),
     addressStep(services),
     loginStep(services),
   ]),
@@ -93,24 +97,35 @@ export const startSteps = (services: BuildServices, { settings }: BuildInput): S
   ...scriptsAtStart(settings).map((s) => scriptStep(services, s)),
 ]
 
-export const bringUpSteps = (services: BuildServices): Step[] => [
-  startStep(services),
+/** `scripts` follow these steps. If one of them closes ports, the container does not boot without those rules. */
+export const bringUpSteps = (
+  services: BuildServices,
+  scripts: readonly ProvisionStep[] = [],
+): Step[] => [
+  startStep(services, () => scripts.some(({ title }) => title === CLOSE_PORTS)),
   addressStep(services),
   loginStep(services),
 ]
 
-/** They never start the container. Its address may be a new one, if it was started in Proxmox. */
-export const closingSteps = (services: BuildServices, { settings }: BuildInput): Step[] =>
-  [
-    addressStep(services),
-    loginStep(services),
-    ...portSteps(settings).map((s) => scriptStep(services, s)),
-  ].map((step) => ({
-    ...step,
-    canSkip: false,
-    // Only a later attempt starts a container that is off.
-    run: (context) => step.run({ ...context, attempt: 1 }).catch(dropAdvice),
-  }))
+/** They never start the container. One that runs can also close its ports itself, at an address that may be new. */
+export const closingSteps = (services: BuildServices, { settings }: BuildInput): Step[] => {
+  const scripts = portSteps(settings).map((s) => scriptStep(services, s))
+  const run = async (context: Context): Promise<undefined> => {
+    try {
+      await closeFromNode(services, context)
+    } catch (thrown) {
+      if (context.signal.aborted || !(await startStep(services).isDone?.(context))) throw thrown
+      logNodeFailure(context, thrown)
+      // Only a later attempt starts a container that is off.
+      for (const step of [addressStep(services), loginStep(services), ...scripts])
+        await step.run({ ...context, attempt: 1 }).catch(dropAdvice)
+    }
+  }
+  return [{ name: CLOSE_PORTS, timeoutMs: minutes(10), isDone: () => false, run }]
+}
+
+const logNodeFailure = ({ log }: Context, thrown: unknown): void =>
+  log(`Jarvis could not close the ports from the node. ${toAppError(thrown).message}`)
 
 /** The advice of a failed script is written for a build, and would have the owner delete the environment. */
 const dropAdvice = (thrown: unknown): never => {
@@ -156,7 +171,8 @@ const featureStep = (services: BuildServices): Step => ({
   },
 })
 
-const startStep = (services: BuildServices): Step => ({
+/** `lacksRules`: a later step closes the ports, and also makes up for a node that cannot do it beforehand. */
+const startStep = (services: BuildServices, lacksRules?: (context: Context) => boolean): Step => ({
   name: 'Start it',
   title: 'Start the container',
   timeoutMs: minutes(3),
@@ -168,6 +184,9 @@ const startStep = (services: BuildServices): Step => ({
     const ref = await refOf(services, context)
     const { status } = await services.proxmox.guests.status(ref)
     if (status === 'running') return 'it was running already'
+    if (hasClosedPorts(context.input.settings) && lacksRules?.(context))
+      await closeFromNode(services, context).catch((thrown) => logNodeFailure(context, thrown))
+    context.signal.throwIfAborted()
     try {
       const write = await services.proxmox.guests.start(ref, { role: 'environments' })
       requireSuccess(

@@ -145,6 +145,14 @@ export const createEnvironmentStore = (db: Db) => ({
          settings = ?, deletes_at_end = (ends_at is not null and ?) where id = ?`,
       [JSON.stringify(settings), Number(settings.at_end === 'delete'), id],
     ),
+  /** Does nothing for an environment that is gone. */
+  setClosedPorts(id: string, closed_ports: ResolvedEnvironment['closed_ports']): void {
+    const present = this.find(id)
+    if (!present) return
+    this.setSettings(id, { ...present.settings, closed_ports })
+    // Storing settings would bring back a deletion that the lease has dropped.
+    this.change(id, { deletesAtEnd: present.deletesAtEnd })
+  },
   /** Whether this script has worked in a release that did not stop at a failing line. */
   isLenient: (run: string): boolean =>
     db.first('select 1 from lenient_scripts where run = ?', [run]) !== undefined,

@@ -2,12 +2,19 @@
  * Closes the ports of services to the network of their container, so that nobody gets around the login. Jarvis comes
  * through SSH, and so from the container itself. The firewall of Proxmox would not do, because it is off in most clusters.
  */
+import { seconds } from '../../../base/clock.ts'
 import { list } from '../../../base/format.ts'
+import { guestScript, type ScriptCall } from '../../../cluster/machine.ts'
 import type { ClosedPorts, EnvironmentService, ResolvedEnvironment } from '../files/schema.ts'
 
 const SSH_PORT = 22
 const RULES = '/etc/jarvis-ports.nft'
 const UNIT = 'jarvis-ports.service'
+const UNITS = '/etc/systemd/system'
+const WANTED_BY = 'sysinit.target nftables.service'
+/** A container without nftables gets the program of its node here. */
+const NODE_NFT = '/usr/local/lib/jarvis-nft'
+const NFT_PATH = `/usr/sbin:/sbin:${NODE_NFT}`
 
 /** Undefined if there is none. Of two services on one port, the stricter one counts. */
 export const findPortsToClose = (
@@ -82,9 +89,21 @@ ${drops.join('\n')}
 }
 
 /** The unit loads the rules before the network is up, and after each start of Debian's own unit, which deletes all rules. */
+const UNIT_TEXT = `[Unit]
+Description=Closes the ports of services that are behind the login of Jarvis
+DefaultDependencies=no
+After=local-fs.target nftables.service
+Before=network-pre.target sysinit.target
+Wants=network-pre.target
+[Service]
+Type=oneshot
+ExecStart=/usr/bin/env PATH=${NFT_PATH} nft -f ${RULES}
+[Install]
+WantedBy=${WANTED_BY}`
+
 export const writeClosingScript = (ports: ClosedPorts): string => `# jarvis: close ports
 set -e
-PATH=$PATH:/usr/sbin:/sbin
+PATH=$PATH:${NFT_PATH}
 if ! command -v nft >/dev/null; then
   export DEBIAN_FRONTEND=noninteractive
   install_nft() { apt-get -y -qq --no-install-recommends install nftables >/dev/null; }
@@ -93,26 +112,88 @@ fi
 write() { [ "$(cat "$1" 2>/dev/null)" = "$2" ] || { printf '%s\\n' "$2" >"$1.new"; mv "$1.new" "$1"; }; }
 write ${RULES} '${writeRules(ports)}'
 nft -f ${RULES}
-write /etc/systemd/system/${UNIT} '[Unit]
-Description=Closes the ports of services that are behind the login of Jarvis
-DefaultDependencies=no
-After=local-fs.target nftables.service
-Before=network-pre.target sysinit.target
-Wants=network-pre.target
-[Service]
-Type=oneshot
-ExecStart=/usr/sbin/nft -f ${RULES}
-[Install]
-WantedBy=sysinit.target nftables.service'
-for target in sysinit.target nftables.service; do
-  mkdir -p /etc/systemd/system/$target.wants
-  ln -sf /etc/systemd/system/${UNIT} /etc/systemd/system/$target.wants/
+write ${UNITS}/${UNIT} '${UNIT_TEXT}'
+for target in ${WANTED_BY}; do
+  mkdir -p ${UNITS}/$target.wants
+  ln -sf ${UNITS}/${UNIT} ${UNITS}/$target.wants/
 done
 [ ! -d /run/systemd/system ] || systemctl daemon-reload`
 
 /** It also works without nftables, so that a build whose closing has failed can go on without a login. */
 export const OPENING_SCRIPT = `# jarvis: open ports
 set -e
-PATH=$PATH:/usr/sbin:/sbin
-rm -f /etc/systemd/system/*.wants/${UNIT} /etc/systemd/system/${UNIT} ${RULES}
-if nft list table inet jarvis >/dev/null 2>&1; then nft delete table inet jarvis; fi`
+PATH=$PATH:${NFT_PATH}
+rm -f ${UNITS}/*.wants/${UNIT} ${UNITS}/${UNIT} ${RULES}
+if nft list table inet jarvis >/dev/null 2>&1; then nft delete table inet jarvis; fi
+rm -rf ${NODE_NFT}`
+
+/**
+ * Takes the root of a container, the rules, the unit, and the node's nft with its libraries. The container chooses its
+ * links and programs, so this writes as its root from within its tree, and runs nothing of it.
+ */
+const WRITE_INTO_ROOT = String.raw`my ($root, $rules, $unit, @paths) = @ARGV;
+my %copies = map {
+  open my $file, "<:raw", $_ or die "$_: $!\n";
+  local $/;
+  (s{.*/}{}r =~ s/^nft$/program/r =~ s/^ld-.*/loader/r, scalar <$file>)
+} @paths;
+chroot $root and chdir "/" or die "$root: $!\n";
+my ($uid, $gid) = (stat "/")[4, 5];
+$) = "$gid $gid"; $( = $gid; ($<, $>) = ($uid, $uid);
+$> == $uid or die "Jarvis cannot write as root of the container.\n";
+sub put {
+  my ($path, $text, $mode) = @_;
+  my $file;
+  unlink "$path.new";
+  open $file, ">:raw", "$path.new" and print $file $text and close $file and chmod $mode, "$path.new"
+    and rename "$path.new", $path or die "$path: $!\n";
+}
+if (!-x "/usr/sbin/nft") {
+  $copies{loader} or die "Neither the container nor its node has nftables.\n";
+  my $folder = "${NODE_NFT}";
+  mkdir $folder;
+  put "$folder/$_", $copies{$_}, 0755 for keys %copies;
+  put "$folder/nft", qq(#!/bin/sh\nexec $folder/loader --library-path $folder $folder/program "\$@"\n), 0755;
+}
+put "${RULES}", "$rules\n", 0644;
+put "${UNITS}/${UNIT}", "$unit\n", 0644;
+for my $folder (map "${UNITS}/$_.wants", qw(${WANTED_BY})) {
+  mkdir $folder;
+  -l "$folder/${UNIT}" or symlink "${UNITS}/${UNIT}", "$folder/${UNIT}" or die "$folder: $!\n";
+}`
+
+/**
+ * A mount that fails keeps its lock, and a mounted container can be started (pve-container, PVE/CLI/pct.pm). So the
+ * lock decides about the unmount, and the script looks again at its end whether the container runs.
+ */
+const CLOSE_FROM_NODE = guestScript(
+  'close-ports',
+  `vmid=$1 rules=$2 unit=$3
+umask 022
+read_pid() { lxc-info -n "$vmid" -pH 2>/dev/null; }
+read_lock() { pct config "$vmid" | sed -n 's/^lock: //p'; }
+unmount() { [ "$(read_lock)" != mounted ] || pct unmount "$vmid"; }
+pid=$(read_pid)
+root=/proc/$pid/root
+if [ -z "$pid" ]; then
+  [ -z "$(read_lock)" ] || { echo 'The container is locked.' >&2; exit 1; }
+  trap '' HUP PIPE; trap 'exit 1' INT TERM; trap unmount EXIT
+  pct mount "$vmid" >/dev/null || exit
+  root=/var/lib/lxc/$vmid/rootfs
+fi
+{ nft=$(command -v nft) && echo "$nft" && ldd "$nft" | grep -o '/[^ ]*'; } |
+  timeout -k 5 30 xargs perl -e "$4" "$root" "$rules" "$unit" || exit
+pid=$(read_pid)
+if [ -n "$pid" ]; then
+  printf '%s\\n' "$rules" | nsenter -t "$pid" -n nft -f - || exit
+  timeout 10 lxc-attach -n "$vmid" --clear-env -- /bin/systemctl daemon-reload >/dev/null 2>&1
+fi
+echo end`,
+)
+
+/** The script runs on the node, and needs no download and no login to the container, which may be stopped. */
+export const buildNodeClosing = (vmid: number, ports: ClosedPorts): ScriptCall => ({
+  script: CLOSE_FROM_NODE,
+  args: [String(vmid), writeRules(ports), UNIT_TEXT, WRITE_INTO_ROOT],
+  timeoutMs: seconds(90),
+})

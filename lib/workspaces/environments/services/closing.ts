@@ -1,10 +1,11 @@
 /**
  * Closes, without being asked, the ports that let people around the login of a built environment. It only decides;
- * the tool `environment_close_ports` acts, after the checks that every action has.
+ * tools act, after the checks that every action has.
  */
 
-import { type Clock, isWithin, minutes } from '../../../base/clock.ts'
+import { type Clock, hours, isWithin, minutes } from '../../../base/clock.ts'
 import { errorText, toAppError } from '../../../base/errors.ts'
+import { withStop } from '../../../base/format.ts'
 import type { Job } from '../../../base/job.ts'
 import type { Log } from '../../../base/log.ts'
 import type { AlertMessage } from '../../../incidents/alerts/types.ts'
@@ -13,11 +14,14 @@ import type { Environment } from '../build/store.ts'
 import { describePorts, listOpenPorts } from './closed-ports.ts'
 
 export const CLOSING_JOB = 'environment-close-ports'
-export const MAX_TRIES = 3
-/** A package mirror that was down, or another package manager, gets this long. */
-const PAUSE_MS = minutes(10)
+/** An environment that runs is shut down after this many failures. */
+const TRIES_BEFORE_STOP = 3
+/** The pause after a failure doubles from the first to the longest. */
+const [FIRST_PAUSE_MS, LONGEST_PAUSE_MS] = [minutes(5), hours(6)]
 /** Each refusal is written to the audit log, so a call is not repeated every minute. */
 const CALL_EVERY_MS = minutes(5)
+
+export type ClosingInput = ApplyInput & { wasRunning: boolean }
 
 /** Takes the closing jobs of its name, the newest first. They are stored, so a restart grants no new tries. */
 export const listFailedTries = ({ id }: Environment, jobs: readonly Job[]): Job[] => {
@@ -30,8 +34,11 @@ export type ClosingOptions = {
   clock: Clock
   log: Log
   list(): Environment[]
-  /** It runs, no job works on it, and its file leaves a port to close. */
+  /** No job works on it, and its file leaves a port to close. */
   canClose(environment: Environment): boolean
+  isRunning(environment: Environment): boolean
+  /** A shutdown would end a terminal, an agent or a connection. */
+  isInUse(environment: Environment): Promise<boolean>
   jobsOf(environment: Environment): readonly Job[]
 }
 
@@ -39,6 +46,9 @@ export type ClosingActions = {
   /** Whether the policy lets Jarvis do it now without a question. Otherwise the warning has the button. */
   mayClose(name: string): Promise<boolean>
   close(name: string): Promise<unknown>
+  /** False if the policy does not let Jarvis shut it down without a question, or if that has failed. */
+  shutDown(name: string): Promise<boolean>
+  tell(message: AlertMessage, name: string): void
 }
 
 export type Closing = {
@@ -46,28 +56,47 @@ export type Closing = {
   check(actions: ClosingActions): Promise<void>
 }
 
-export const createClosing = ({ clock, log, list, canClose, jobsOf }: ClosingOptions): Closing => {
+/** A start or a stop offers another way to close, so the tries begin anew. */
+export const createClosing = (options: ClosingOptions): Closing => {
+  const { clock, log, list, canClose, isRunning, isInUse, jobsOf } = options
   const calledAt = new Map<string, number>()
 
-  const isDue = (environment: Environment): boolean => {
-    if (listOpenPorts(environment.settings).length === 0) return false
+  const listPresentTries = (environment: Environment): Job[] => {
     const tries = listFailedTries(environment, jobsOf(environment))
-    if (tries.length >= MAX_TRIES) return false
-    if (tries[0] && isWithin(tries[0].endedAt!, PAUSE_MS, clock.now())) return false
-    const since = clock.monotonic() - (calledAt.get(environment.id) ?? -Infinity)
-    return since >= CALL_EVERY_MS && canClose(environment)
+    const other = tries.findIndex(
+      ({ input }) => (input as ClosingInput).wasRunning !== isRunning(environment),
+    )
+    return other < 0 ? tries : tries.slice(0, other)
+  }
+
+  const isPausing = (tries: readonly Job[]): boolean => {
+    const pauseMs = Math.min(FIRST_PAUSE_MS * 2 ** (tries.length - 1), LONGEST_PAUSE_MS)
+    return tries[0] !== undefined && isWithin(tries[0].endedAt!, pauseMs, clock.now())
+  }
+
+  const follow = async (environment: Environment, actions: ClosingActions): Promise<void> => {
+    const { name } = environment
+    const tries = listPresentTries(environment)
+    if (!isPausing(tries)) return void (await actions.close(name))
+    if (!isRunning(environment) || tries.length < TRIES_BEFORE_STOP) return
+    if (!(await isInUse(environment)) && (await actions.shutDown(name)))
+      actions.tell(describeShutdown(environment, tries[0]!), name)
   }
 
   return {
-    async check({ mayClose, close }) {
+    async check(actions) {
       for (const environment of list()) {
-        const { id, name } = environment
+        const { id, name, settings } = environment
+        const key = `${id} ${isRunning(environment)}`
+        const since = clock.monotonic() - (calledAt.get(key) ?? -Infinity)
+        if (listOpenPorts(settings).length === 0 || since < CALL_EVERY_MS) continue
         try {
-          if (!isDue(environment) || !(await mayClose(name))) continue
-          calledAt.set(id, clock.monotonic())
-          await close(name)
+          if (!canClose(environment) || !(await actions.mayClose(name))) continue
+          calledAt.delete(`${id} ${!isRunning(environment)}`)
+          calledAt.set(key, clock.monotonic())
+          await follow(environment, actions)
         } catch (thrown) {
-          calledAt.set(id, clock.monotonic())
+          calledAt.set(key, clock.monotonic())
           const reason = errorText(toAppError(thrown))
           log.warn('environments: cannot close ports', { name, reason })
         }
@@ -75,6 +104,19 @@ export const createClosing = ({ clock, log, list, canClose, jobsOf }: ClosingOpt
     },
   }
 }
+
+const describeShutdown = ({ name, settings }: Environment, { text }: Job): AlertMessage => ({
+  topic: 'approval',
+  severity: 'warn',
+  subject: `Jarvis has shut down ${name}`,
+  text: [
+    `It could be reached around its login, and Jarvis could not close ${describePorts(listOpenPorts(settings))}.`,
+    text && withStop(text),
+    'Its files stay, and Jarvis keeps trying. To run it with open ports, give its services "expose: none" in its file, and start it.',
+  ]
+    .filter(Boolean)
+    .join(' '),
+})
 
 /** The message after a closing job that has succeeded. */
 export const describeClosing = ({ before, settings }: ApplyInput): AlertMessage => {

@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import * as assert from 'uvu/assert'
 import {
+  buildNodeClosing,
   findPortsToClose,
   OPENING_SCRIPT,
   writeClosingScript,
@@ -25,7 +26,8 @@ ip netns add visitor; ip link add eth0 type veth peer name eth0 netns visitor
 ip link set lo up; ip link set eth0 up; ip -n visitor link set eth0 up
 for net in 192.168.77 203.0.113; do ip addr add $net.1/24 dev eth0; ip -n visitor addr add $net.2/24 dev eth0; done
 exec perl -MIO::Socket::INET -e '@all = map IO::Socket::INET->new(LocalPort => $_, Listen => 50), 3000 .. 3002; exit system("sh", "-ec", $ARGV[0]) >> 8' "$1"`
-const STEPS = `list_open() { host=$1; shift; "$@" perl -MIO::Socket::INET -le 'print join " ", grep IO::Socket::INET->new(PeerAddr => "$ARGV[0]:$_", Timeout => 1), 3000 .. 3002' "$host"; }
+const LIST_OPEN = `list_open() { host=$1; shift; "$@" perl -MIO::Socket::INET -le 'print join " ", grep IO::Socket::INET->new(PeerAddr => "$ARGV[0]:$_", Timeout => 1), 3000 .. 3002' "$host"; }`
+const STEPS = `${LIST_OPEN}
 list_open 192.168.77.1 ip netns exec visitor
 sh -c "$CLOSE"; sh -c "$CLOSE"
 list_open 192.168.77.1 ip netns exec visitor
@@ -50,6 +52,59 @@ test('a service on all addresses is reached only from its container, also after 
   })
   const [all, lan] = ['3000 3001 3002', '3001 3002']
   assert.equal(stdout.trim().split('\n'), [all, lan, '3002', all, lan, all], stderr)
+})
+
+/** Container 100 has a shell and no nftables, and belongs to user 100000. Only the programs of Proxmox and LXC are played. */
+const NODE = `${LIST_OPEN}
+mount -t tmpfs none /var/lib; mount -t tmpfs none /usr/local/sbin
+root=/var/lib/lxc/100/rootfs
+mkdir -p $root/etc/systemd/system $root/usr/local/lib; : >/run/config; : >/run/pid
+cp -L --parents /bin/sh /usr/bin/env $(ldd /bin/sh | grep -o '/[^ ]*') $root; chown -R 100000:100000 $root
+cd /usr/local/sbin
+echo 'cat /run/pid' >lxc-info; echo : >lxc-attach
+echo 'case $1 in config) cat /run/config ;; mount) echo "lock: mounted" >/run/config; [ ! -e /run/broken ] ;; unmount) : >/run/config ;; esac' >pct
+sed -i '1i #!/bin/sh' ./*; chmod +x ./*
+close() { sh -c "$SCRIPT" sh 100 "$RULES" "$UNIT" "$WRITER" 2>&1 || echo failed; }
+visit() { list_open 192.168.77.1 ip netns exec visitor; }`
+
+const runOnNode = (steps: string): string[] => {
+  const { script, args } = buildNodeClosing(100, findPortsToClose(services))
+  const [, RULES, UNIT, WRITER] = args
+  const { stdout, stderr } = spawnSync(
+    'unshare',
+    ['-nm', 'sh', '-c', NETWORK, 'sh', `${NODE}\n${steps}`],
+    { encoding: 'utf8', env: { ...process.env, SCRIPT: script, RULES, UNIT, WRITER } },
+  )
+  assert.is(stderr, '')
+  return stdout.trim().split('\n')
+}
+
+test('a stopped container without nftables gets all that its next boot needs from its node', () => {
+  const lines = runOnNode(`close; close; cat /run/config; find $root ! -uid 100000; visit
+    unit=$(readlink $root/etc/systemd/system/sysinit.target.wants/jarvis-ports.service)
+    chroot $root $(sed -n 's/^ExecStart=//p' $root$unit); visit`)
+  assert.equal(lines, ['end', 'end', '3000 3001 3002', '3001 3002'])
+})
+
+test('a running container is closed at once, and keeps the rules on its disk', () => {
+  const lines = runOnNode(`mkfifo /run/ready
+    chroot $root /bin/sh -c 'echo; read -r line' <>/run/ready >/run/begun &
+    until [ -s /run/begun ]; do :; done; echo $! >/run/pid; : >/run/broken
+    close; kill $!; visit; grep -c 'dport 3000' $root/etc/jarvis-ports.nft`)
+  assert.equal(lines, ['end', '3001 3002', '1'])
+})
+
+test('a link in the container leads to no file of the node', () => {
+  const lines = runOnNode(`mkdir -m 777 /run/outside
+    ln -s /run/outside $root/etc/systemd/system/sysinit.target.wants
+    close | tail -n 1; ls /run/outside; cat /run/config`)
+  assert.equal(lines, ['failed'])
+})
+
+test("a mount that fails leaves no lock, and the owner's own mount stays", () => {
+  const lines = runOnNode(`: >/run/broken; close; cat /run/config; rm /run/broken
+    echo 'lock: mounted' >/run/config; close; cat /run/config`)
+  assert.equal(lines, ['failed', 'The container is locked.', 'failed', 'lock: mounted'])
 })
 
 test.run()
