@@ -11,7 +11,7 @@ export type VersionKeeper = {
    * KiB that the installed version takes. `keep ARGS` writes its copy into the present folder, and fails if another
    * version is installed by its end. The optional `verify` runs in the folder of a whole copy at each inspection, and renews
    * its notes on the data. Notes lie in files `.jarvis-*`, which the checksums leave out. The optional `filter COPY` writes
-   * the files that are to replace those of a whole copy, and fails if that copy stays as it is. It may call `has_room KIB`.
+   * the files that are to replace those of a whole copy, and fails if nothing is to change. It may call `has_room KIB`.
    */
   functions: string
 }
