@@ -1,8 +1,8 @@
 /** Which actions work on a problem. Pure. */
 import { isKeyOf, keyOf, parseKey } from '../base/keys.ts'
+import { storagesBehind } from './problems/causes/storages.ts'
 import { kindInfo, type ProblemKind } from './problems/registry.ts'
 import { datastoreOf } from './problems/scene.ts'
-import { storagesBehind } from './problems/shared-causes.ts'
 import type { Scene } from './problems/types.ts'
 import type { Incident } from './store.ts'
 

@@ -1,7 +1,7 @@
 /** Sends the alarms that no change of their incident would send any more. */
 import type { Clock } from '../../base/clock.ts'
 import type { PresentProblem } from '../incidents.ts'
-import { AFTER_BOOT } from '../problems/node-restart.ts'
+import { AFTER_BOOT } from '../problems/details/node-restart.ts'
 import type { Incident } from '../store.ts'
 import type { Outbox } from './outbox.ts'
 

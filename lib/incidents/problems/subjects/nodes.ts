@@ -10,9 +10,9 @@ import { guestName } from '../../../cluster/state/find-guest.ts'
 import type { GuestState, NodeState, Sensor } from '../../../cluster/state/types.ts'
 import { shareOf } from '../../diagnosis/scene.ts'
 import { nodeOf, onNode, type Repair, type RepairScene } from '../../repairs/repair.ts'
+import { lostNodes, QUORUM_LOST } from '../causes/quorum.ts'
 import { advice, FACT, failure, lasting, ONE_OFF, STATE, subject } from '../define.ts'
 import { about, judgeNodes, nodeFactRule } from '../fact-rules.ts'
-import { lostNodes, QUORUM_LOST } from '../lost-votes.ts'
 import { type ManualFor, onlineNode, type Reasoned, sh } from '../manual.ts'
 import {
   hasNoSpareVote,

@@ -1,7 +1,7 @@
 /** Which guests that Jarvis cannot look into are taken for one outage. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { withOneBrokenWay } from '../../../../lib/incidents/problems/broken-way.ts'
+import { withOneBrokenWay } from '../../../../lib/incidents/problems/causes/broken-way.ts'
 
 const test = suite('guests that fall silent together')
 

@@ -1,16 +1,16 @@
 /** A ZFS pool that is full, suspended or missing is one incident, which lists its storages and guests. Pure. */
 
-import { list } from '../../base/format.ts'
-import { keyOf } from '../../base/keys.ts'
-import { isBelow, nameOf } from '../../base/sanitize.ts'
-import { isServiceOutage } from '../../base/sentences/problem.ts'
-import { guestKey } from '../../cluster/state/find-guest.ts'
-import type { GuestState, NodeState, StorageState, Use } from '../../cluster/state/types.ts'
-import { asPartOf } from './part-of.ts'
-import type { Problem } from './problems.ts'
-import { nodeKey, onlineNodes, realGuestsOn, storageKey } from './scene.ts'
-import type { Evidence, Scene } from './types.ts'
-import { freeOf, poolBelow, poolName, storageLimiting, storagesOnPool } from './zfs.ts'
+import { list } from '../../../base/format.ts'
+import { keyOf } from '../../../base/keys.ts'
+import { isBelow, nameOf } from '../../../base/sanitize.ts'
+import { isServiceOutage } from '../../../base/sentences/problem.ts'
+import { guestKey } from '../../../cluster/state/find-guest.ts'
+import type { GuestState, NodeState, StorageState, Use } from '../../../cluster/state/types.ts'
+import { asPartOf } from '../part-of.ts'
+import type { Problem } from '../problems.ts'
+import { nodeKey, onlineNodes, realGuestsOn, storageKey } from '../scene.ts'
+import type { Evidence, Scene } from '../types.ts'
+import { freeOf, poolBelow, poolName, storageLimiting, storagesOnPool } from '../zfs.ts'
 
 /** The first of `causes` that has an incident leads, or else the first. `effects` never lead. */
 type Group = { causes: Problem[]; effects: Problem[] }

@@ -1,10 +1,10 @@
 /** Follows a check to its unit or container, guest, storage and node, and finds the problem behind it. Pure. */
 
 import { isDeepStrictEqual } from 'node:util'
-import { keyOf } from '../../base/keys.ts'
-import type { CheckState, ResultCode } from '../../cluster/checks/types.ts'
-import { machineKey } from '../../cluster/machine.ts'
-import type { MachineState } from '../../cluster/state/machines.ts'
+import { keyOf } from '../../../base/keys.ts'
+import type { CheckState, ResultCode } from '../../../cluster/checks/types.ts'
+import { machineKey } from '../../../cluster/machine.ts'
+import type { MachineState } from '../../../cluster/state/machines.ts'
 import {
   checksOf,
   checksThrough,
@@ -13,17 +13,17 @@ import {
   failedServicesIn,
   problemOfService,
   proxyGuestOf,
-} from '../diagnosis/evidence/collect.ts'
-import { guestOf, isOfSameOutage, isTroubled } from '../diagnosis/evidence/failing-checks.ts'
-import type { CheckGroup } from '../diagnosis/evidence/groups.ts'
-import { listChecksOf, proxySiteOf } from '../diagnosis/evidence/need-states.ts'
-import { serviceOf } from '../diagnosis/evidence/target.ts'
-import type { NeededService } from '../diagnosis/record.ts'
-import { shareOf } from '../diagnosis/scene.ts'
-import { nameKind, SERVICE_KINDS } from '../diagnosis/service-kinds.ts'
-import type { Problem } from './problems.ts'
-import { storageKey } from './scene.ts'
-import type { Scene } from './types.ts'
+} from '../../diagnosis/evidence/collect.ts'
+import { guestOf, isOfSameOutage, isTroubled } from '../../diagnosis/evidence/failing-checks.ts'
+import type { CheckGroup } from '../../diagnosis/evidence/groups.ts'
+import { listChecksOf, proxySiteOf } from '../../diagnosis/evidence/need-states.ts'
+import { serviceOf } from '../../diagnosis/evidence/target.ts'
+import type { NeededService } from '../../diagnosis/record.ts'
+import { shareOf } from '../../diagnosis/scene.ts'
+import { nameKind, SERVICE_KINDS } from '../../diagnosis/service-kinds.ts'
+import type { Problem } from '../problems.ts'
+import { storageKey } from '../scene.ts'
+import type { Scene } from '../types.ts'
 
 export const GUEST_DOWN = [
   'guest.crashed',

@@ -1,12 +1,12 @@
 /** A full disk names what takes most of it. Pure. */
 import { posix } from 'node:path'
-import { bytes } from '../../base/format.ts'
-import { keyOf, parseKey } from '../../base/keys.ts'
-import { findGuest } from '../../cluster/state/find-guest.ts'
-import type { Problem } from './problems.ts'
-import { storageKey } from './scene.ts'
-import type { Consumer, ConsumerQuery, Scene } from './types.ts'
-import { essentialLine } from './words.ts'
+import { bytes } from '../../../base/format.ts'
+import { keyOf, parseKey } from '../../../base/keys.ts'
+import { findGuest } from '../../../cluster/state/find-guest.ts'
+import type { Problem } from '../problems.ts'
+import { storageKey } from '../scene.ts'
+import type { Consumer, ConsumerQuery, Scene } from '../types.ts'
+import { essentialLine } from '../words.ts'
 
 /** A log is blamed for a full disk from this share of the used space. */
 const FLOOD = 0.2

@@ -2,14 +2,14 @@
  * A full or missing storage shows in several readings, which arrive at different times. The problem
  * that is reported first lists the others, and these have no incident of their own. Pure.
  */
-import { keyOf } from '../../base/keys.ts'
-import { nameOf } from '../../base/sanitize.ts'
-import type { StorageState } from '../../cluster/state/types.ts'
-import type { Problem } from './problems.ts'
-import { kindInfo, type ProblemKind } from './registry.ts'
-import { isOnRootDisk } from './root-disk.ts'
-import { datastoreOf, storageConfigOf, storageKey } from './scene.ts'
-import type { Evidence, ProblemSeverity, Scene } from './types.ts'
+import { keyOf } from '../../../base/keys.ts'
+import { nameOf } from '../../../base/sanitize.ts'
+import type { StorageState } from '../../../cluster/state/types.ts'
+import type { Problem } from '../problems.ts'
+import { kindInfo, type ProblemKind } from '../registry.ts'
+import { isOnRootDisk } from '../root-disk.ts'
+import { datastoreOf, storageConfigOf, storageKey } from '../scene.ts'
+import type { Evidence, ProblemSeverity, Scene } from '../types.ts'
 
 type Member = { id: string; kind: ProblemKind }
 type Layout = Pick<Scene, 'snapshot' | 'probes' | 'backupServers'>

@@ -1,9 +1,9 @@
 /** Services that fail for one fault of their guest are listed in the incident of that fault. Pure. */
-import { minutes } from '../../base/clock.ts'
-import { asPartOf } from './part-of.ts'
-import type { Problem } from './problems.ts'
-import type { ProblemKind } from './registry.ts'
-import type { Scene } from './types.ts'
+import { minutes } from '../../../base/clock.ts'
+import { asPartOf } from '../part-of.ts'
+import type { Problem } from '../problems.ts'
+import type { ProblemKind } from '../registry.ts'
+import type { Scene } from '../types.ts'
 
 const FOLLOWS: readonly ProblemKind[] = [
   'guest.unit-failed',

@@ -3,21 +3,21 @@
  * and repairs, but the incident of the restart sends the messages: one at the start, and one at the end. Pure.
  */
 
-import { minutes } from '../../base/clock.ts'
-import { timeOfDay } from '../../base/format.ts'
-import { parseKey } from '../../base/keys.ts'
-import { problemSentence } from '../../base/sentences/problem.ts'
-import type { CheckState } from '../../cluster/checks/types.ts'
-import { findGuest, guestKey } from '../../cluster/state/find-guest.ts'
-import type { GuestState } from '../../cluster/state/types.ts'
-import { guestOf } from '../diagnosis/evidence/failing-checks.ts'
-import type { WithOutage } from '../diagnosis/record.ts'
-import { nodeOf } from '../repairs/repair.ts'
-import type { Problem } from './problems.ts'
-import { realGuestsOn, seesNode } from './scene.ts'
-import { unwantedEnd } from './subjects/guests-down.ts'
-import type { Evidence, Scene } from './types.ts'
-import { essentialLine } from './words.ts'
+import { minutes } from '../../../base/clock.ts'
+import { timeOfDay } from '../../../base/format.ts'
+import { parseKey } from '../../../base/keys.ts'
+import { problemSentence } from '../../../base/sentences/problem.ts'
+import type { CheckState } from '../../../cluster/checks/types.ts'
+import { findGuest, guestKey } from '../../../cluster/state/find-guest.ts'
+import type { GuestState } from '../../../cluster/state/types.ts'
+import { guestOf } from '../../diagnosis/evidence/failing-checks.ts'
+import type { WithOutage } from '../../diagnosis/record.ts'
+import { nodeOf } from '../../repairs/repair.ts'
+import type { Problem } from '../problems.ts'
+import { realGuestsOn, seesNode } from '../scene.ts'
+import { unwantedEnd } from '../subjects/guests-down.ts'
+import type { Evidence, Scene } from '../types.ts'
+import { essentialLine } from '../words.ts'
 
 /** What is still down this long after the boot gets an alert of its own. */
 const STORY_MS = minutes(15)

@@ -1,23 +1,23 @@
 /** Puts the suspects of a failure into its outage, and begins its account with them. Pure. */
-import { minutes } from '../../base/clock.ts'
-import { findSuspects } from '../diagnosis/outages.ts'
-import { isInside, listDiagnoses, type Outage, type Restraint } from '../diagnosis/record.ts'
-import { findWorkedAt, UNSEEN_MS } from '../diagnosis/suspects/around.ts'
-import { findPassedAt } from '../diagnosis/suspects/inside.ts'
-import { isRemoval } from '../diagnosis/suspects/rank.ts'
-import { listUpdatesBefore } from '../diagnosis/suspects/updates.ts'
+import { minutes } from '../../../base/clock.ts'
+import { findSuspects } from '../../diagnosis/outages.ts'
+import { isInside, listDiagnoses, type Outage, type Restraint } from '../../diagnosis/record.ts'
+import { findWorkedAt, UNSEEN_MS } from '../../diagnosis/suspects/around.ts'
+import { findPassedAt } from '../../diagnosis/suspects/inside.ts'
+import { isRemoval } from '../../diagnosis/suspects/rank.ts'
+import { listUpdatesBefore } from '../../diagnosis/suspects/updates.ts'
 import {
   describeEdit,
   describePastCause,
   describeSuspects,
   describeUpdate,
   MOST_NAMED,
-} from '../diagnosis/suspects/words.ts'
-import type { Problem } from './problems.ts'
-import { nodeKey } from './scene.ts'
-import { BOOT_FAULT } from './subjects/next-boot.ts'
-import type { Scene } from './types.ts'
-import { essentialLine, pageLine } from './words.ts'
+} from '../../diagnosis/suspects/words.ts'
+import type { Problem } from '../problems.ts'
+import { nodeKey } from '../scene.ts'
+import { BOOT_FAULT } from '../subjects/next-boot.ts'
+import type { Scene } from '../types.ts'
+import { essentialLine, pageLine } from '../words.ts'
 
 /** A service that has not opened its port may need this long for its start. */
 const OPENS_MS = minutes(5)

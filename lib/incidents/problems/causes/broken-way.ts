@@ -1,24 +1,24 @@
 /** Services of several guests or hosts that work, and cannot be reached, are one problem. Pure. */
 
-import { minutes } from '../../base/clock.ts'
-import { isKeyOf, keyOf } from '../../base/keys.ts'
-import { harmless } from '../../base/sanitize.ts'
-import { machineOf } from '../../cluster/checks/define.ts'
-import type { CheckState } from '../../cluster/checks/types.ts'
-import { diagnosisOf } from '../diagnosis/evidence/collect.ts'
+import { minutes } from '../../../base/clock.ts'
+import { isKeyOf, keyOf } from '../../../base/keys.ts'
+import { harmless } from '../../../base/sanitize.ts'
+import { machineOf } from '../../../cluster/checks/define.ts'
+import type { CheckState } from '../../../cluster/checks/types.ts'
+import { diagnosisOf } from '../../diagnosis/evidence/collect.ts'
 import {
   applicationsIn,
   namesOf,
   resultsOf,
   WAIT_FOR_CAUSE_MS,
-} from '../diagnosis/evidence/failing-checks.ts'
-import { isListedIn } from '../diagnosis/evidence/groups.ts'
-import { CAUSE_WORDS, describePast, meaningOf } from '../diagnosis/reasons.ts'
-import { listDiagnoses } from '../diagnosis/record.ts'
-import { vmidOf } from '../repairs/repair.ts'
-import { asPartOf } from './part-of.ts'
-import type { Problem } from './problems.ts'
-import type { Scene } from './types.ts'
+} from '../../diagnosis/evidence/failing-checks.ts'
+import { isListedIn } from '../../diagnosis/evidence/groups.ts'
+import { CAUSE_WORDS, describePast, meaningOf } from '../../diagnosis/reasons.ts'
+import { listDiagnoses } from '../../diagnosis/record.ts'
+import { vmidOf } from '../../repairs/repair.ts'
+import { asPartOf } from '../part-of.ts'
+import type { Problem } from '../problems.ts'
+import type { Scene } from '../types.ts'
 
 const ID = 'check.down jarvis way'
 /** One that is examined first waits this long at most for those that have failed with it. */

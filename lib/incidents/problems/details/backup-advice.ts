@@ -1,9 +1,9 @@
 /** A backup of a guest whose checks fail would keep the fault, and push good backups out of the retention. */
-import { isKeyOf, parseKey } from '../../base/keys.ts'
-import { paths } from '../../base/urls.ts'
-import type { Problem } from './problems.ts'
-import type { ProblemKind } from './registry.ts'
-import type { Scene } from './types.ts'
+import { isKeyOf, parseKey } from '../../../base/keys.ts'
+import { paths } from '../../../base/urls.ts'
+import type { Problem } from '../problems.ts'
+import type { ProblemKind } from '../registry.ts'
+import type { Scene } from '../types.ts'
 
 const ADVISE_A_BACKUP: readonly ProblemKind[] = [
   'guest.no-backup',

@@ -1,11 +1,11 @@
 /** Nodes and the quorum that they cost are one incident: that of the quorum. Pure. */
-import { minutes } from '../../base/clock.ts'
-import { keyOf } from '../../base/keys.ts'
-import type { NodeState } from '../../cluster/state/types.ts'
-import { asPartOf } from './part-of.ts'
-import type { Problem } from './problems.ts'
-import { nodeKey, onlineNodes } from './scene.ts'
-import type { Scene } from './types.ts'
+import { minutes } from '../../../base/clock.ts'
+import { keyOf } from '../../../base/keys.ts'
+import type { NodeState } from '../../../cluster/state/types.ts'
+import { asPartOf } from '../part-of.ts'
+import type { Problem } from '../problems.ts'
+import { nodeKey, onlineNodes } from '../scene.ts'
+import type { Scene } from '../types.ts'
 
 export const QUORUM_LOST = 'quorum.lost cluster'
 

@@ -5,13 +5,13 @@ import { nameOf } from '../../../base/sanitize.ts'
 import { API_URLS, GUEST_UNIT, NODE_UNITS } from '../../../cluster/probes/checkup/script.ts'
 import type { NodeState } from '../../../cluster/state/types.ts'
 import { isOpen } from '../../diagnosis/scene.ts'
-import { lostNodes } from '../lost-votes.ts'
 import { asPartOf } from '../part-of.ts'
 import type { Problem } from '../problems.ts'
 import { nodeKey } from '../scene.ts'
 import { describeFault, listFaults, quoteFault } from '../subjects/sick-nodes.ts'
 import type { Scene } from '../types.ts'
 import { essentialLine } from '../words.ts'
+import { lostNodes } from './quorum.ts'
 
 const OF_API = ['cluster.unreachable', 'node.api', 'node.silent']
 /** A check-up gives pmxcfs five seconds, and starts with the next poll. */
