@@ -6,8 +6,9 @@
 import { isKeyOf, keyOf } from '../base/keys.ts'
 import { keyIn, siteOfKey } from '../base/sites.ts'
 import { meaningOf } from './diagnosis/reasons.ts'
-import { byUrgency, type Problem } from './problems/problems.ts'
+import type { Problem } from './problems/problems.ts'
 import { kindInfo, type ProblemKind } from './problems/registry.ts'
+import { byUrgency } from './problems/urgency.ts'
 
 /**
  * `pending`: not long enough to count. `present`. `uncertain`: it was present, and its object cannot

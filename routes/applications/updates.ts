@@ -1,12 +1,12 @@
 /** Selects the rows of /updates that concern an application. */
 
+import { groupBy } from '../../lib/base/group-by.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { keyIn } from '../../lib/base/sites.ts'
 import { listByName } from '../../lib/cluster/applications/find.ts'
 import type { JudgedApplication } from '../../lib/cluster/applications/types.ts'
 import type { LeftImage } from '../../lib/jobs/updates/images/types.ts'
 import type { AppUpdates } from '../../views/applications/update.ts'
-import { groupBy } from '../../views/jarvis/group-by.ts'
 import { entriesOf, type UpdateEntry } from '../../views/updates/entries.ts'
 import type { AppContext } from '../context.ts'
 import { updatesIn } from '../updates/waiting.ts'

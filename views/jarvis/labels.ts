@@ -1,8 +1,8 @@
 /** Places the names around the ring so that no two overlap. Lengths are in the units of the ring, from its centre. */
 
+import { groupBy } from '../../lib/base/group-by.ts'
 import { cut } from '../../lib/base/output/columns.ts'
 import { shown } from '../components/safe-text.ts'
-import { groupBy } from './group-by.ts'
 import { isDown } from './readings.ts'
 import type { Segment } from './segments.ts'
 

@@ -1,5 +1,6 @@
 /** What the outer ring stands for: each application, each other check, each guest with neither, and each cause of an outage. */
 
+import { groupBy } from '../../lib/base/group-by.ts'
 import { isKeyOf, keyOf } from '../../lib/base/keys.ts'
 import { isOutage, isServiceOutage, nameSubject } from '../../lib/base/sentences/problem.ts'
 import { guestRef, keyIn, refIn, siteOfKey } from '../../lib/base/sites.ts'
@@ -9,7 +10,6 @@ import type { ClusterSnapshot, GuestState, NodeState } from '../../lib/cluster/s
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import { type JudgedCheck, judged, type Status } from '../checks/state.ts'
 import type { PanelData } from '../panels/types.ts'
-import { groupBy } from './group-by.ts'
 import { listUrgent } from './state.ts'
 
 /** `affected`: it is down because something else is. `off`: it is off on purpose. */

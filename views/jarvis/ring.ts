@@ -5,6 +5,7 @@
 
 import { html } from 'hono/html'
 import { count, percent, timeOfDay } from '../../lib/base/format.ts'
+import { groupBy } from '../../lib/base/group-by.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { cut } from '../../lib/base/output/columns.ts'
 import { titleOf } from '../../lib/base/sentences/incidents.ts'
@@ -18,7 +19,6 @@ import { arc, pointAt, spoke } from '../components/svg-arc.ts'
 import type { Html } from '../layout.ts'
 import type { PanelData } from '../panels/types.ts'
 import { gistOf } from './briefing.ts'
-import { groupBy } from './group-by.ts'
 import { HALF_HEIGHT, HALF_WIDTH, type Label, placeLabels } from './labels.ts'
 import {
   isDown,

@@ -1,9 +1,9 @@
 /** Divides the ring among its readings. Angles are degrees, clockwise from twelve o'clock. */
 
 import { count } from '../../lib/base/format.ts'
+import { groupBy } from '../../lib/base/group-by.ts'
 import { DEFAULT_SITE, guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { groupBy } from './group-by.ts'
 import { isDown, type RingReading, WORST_FIRST } from './readings.ts'
 
 export type RingSpan = { from: number; to: number }

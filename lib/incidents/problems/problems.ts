@@ -10,30 +10,27 @@ import { isKeyOf, parseKey } from '../../base/keys.ts'
 import { isServiceOutage } from '../../base/sentences/problem.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
 import { rewordForNode } from '../diagnosis/node-words.ts'
-import { withOneCause } from './causes/checks.ts'
-import { withCausesInGuests } from './causes/guests.ts'
-import { withKernelCauses } from './causes/kernels.ts'
-import { withMountCauses } from './causes/mounts.ts'
-import { withPoolCauses } from './causes/pools.ts'
-import { withLostVotes } from './causes/quorum.ts'
-import { awaitsSickNode, withSickCauses } from './causes/sick-nodes.ts'
-import { withSharedCauses } from './causes/storages.ts'
+import { traceChecks } from './causes/checks.ts'
+import { buildCauseGraph } from './causes/graph.ts'
+import { linkInGuests } from './causes/guests.ts'
+import { linkKernels } from './causes/kernels.ts'
+import { linkMounts } from './causes/mounts.ts'
+import { linkFailedStarts } from './causes/no-room.ts'
+import { linkPools } from './causes/pools.ts'
+import { linkLostVotes } from './causes/quorum.ts'
+import { linkSickNodes } from './causes/sick-nodes.ts'
+import { linkStorages } from './causes/storages.ts'
 import { withoutHarmfulAdvice } from './details/backup-advice.ts'
-import { withDiskConsumers } from './details/disk-consumers.ts'
+import { awaitsSickNode, withCheckup } from './details/checkups.ts'
+import { withDiskConsumer } from './details/disk-consumers.ts'
 import { withRestartStory } from './details/node-restart.ts'
-import { withShortages } from './details/shortages.ts'
+import { withShortage } from './details/shortages.ts'
 import { withSuspects } from './details/suspects.ts'
 import { awaitsGuests, findBootFault } from './of-nodes/boot-ends.ts'
 import { kindInfo, type ProblemKind, rules } from './registry.ts'
 import { withOverdueChecks } from './silence-guard.ts'
-import type {
-  Evidence,
-  Finding,
-  FindingButton,
-  ProblemRule,
-  ProblemSeverity,
-  Scene,
-} from './types.ts'
+import type { Evidence, Finding, FindingButton, ProblemRule, Scene } from './types.ts'
+import { byUrgency } from './urgency.ts'
 import { pageLine } from './words.ts'
 
 /** What happens next about a problem, or what a person can do. */
@@ -99,25 +96,49 @@ export type ProblemScan = {
   broken: { kind: ProblemKind; why: string }[]
 }
 
-/** Each folds problems into the one that explains them. The order decides what the owner is told. */
-const MERGES = [
-  withSickCauses,
-  withMountCauses,
-  // Lost nodes join the lost quorum first, so that the checks of their guests are listed there.
-  withLostVotes,
-  // A read-only disk explains failed units, which would otherwise explain the failed checks.
-  withCausesInGuests,
-  withOneCause,
-  // The next two merge the problems of storages, which have got their failed checks by then.
-  withPoolCauses,
-  withSharedCauses,
-  withShortages,
-  withDiskConsumers,
-  withOverdueChecks,
+const reduceToCauses = (found: Problem[], scene: Scene): Problem[] => {
+  const checks = traceChecks(
+    found.map((one) => withCheckup(one, scene)),
+    scene,
+  )
+  // Where two links claim a problem, the earlier one explains it.
+  const links = [
+    linkSickNodes,
+    linkMounts,
+    linkLostVotes,
+    linkInGuests,
+    () => checks.links,
+    linkPools,
+    linkStorages,
+    linkFailedStarts,
+    linkKernels,
+  ].flatMap((findLinks) => findLinks(checks.problems, scene))
+  return checks.listIn(buildCauseGraph(checks.problems, links, scene))
+}
+
+const withNodeWords = (problem: Problem): Problem => {
+  if (!isKeyOf('node', problem.object) || !isServiceOutage(problem)) return problem
+  const words = { ...problem.words }
+  if (words.headline) words.headline = rewordForNode(words.headline)
+  if (words.past) words.past = rewordForNode(words.past)
+  if (words.why) words.why = words.why.map(rewordForNode)
+  return {
+    ...problem,
+    words,
+    says: rewordForNode(problem.says),
+    nextStep: problem.nextStep && rewordForNode(problem.nextStep),
+    evidence: problem.evidence.map((line) => ({ ...line, label: rewordForNode(line.label) })),
+  }
+}
+
+/** Each adds to the account of one problem. It may return no problem while it is too early to tell. */
+const DETAILS: ((problem: Problem, scene: Scene, all: Problem[]) => Problem | Problem[])[] = [
+  withShortage,
+  withDiskConsumer,
   withSuspects,
-  withKernelCauses,
-  // The restart of a node lists what is left.
   withRestartStory,
+  withoutHarmfulAdvice,
+  withNodeWords,
 ]
 
 /** Pure: the same scene gives the same problems. */
@@ -141,22 +162,25 @@ export const lookForProblems = (scene: Scene, all = rules): ProblemScan => {
     const rule = working.get(kind)
     return rule?.sees(scene, object) === true && rule.seesPart?.(scene, object, detail) !== false
   }
-  let merged = problems
-  for (const merge of MERGES) {
+  /** A step that throws must not hide the problems that the rules have found. */
+  const attempt = <T>(work: () => T, otherwise: T): T => {
     try {
-      merged = merge(merged, scene)
+      return work()
     } catch (error) {
       broken.push({ kind: 'check.down', why: messageOf(error) })
+      return otherwise
     }
   }
+  let merged = attempt(() => reduceToCauses(problems, scene), problems)
+  merged = attempt(() => withOverdueChecks(merged, scene), merged)
+  for (const add of DETAILS)
+    merged = merged.flatMap((one, _, others) => attempt(() => add(one, scene, others), one))
   const successorOf: ProblemScan['successorOf'] = (problem) =>
     kindInfo(problem.kind)
       .worsensTo?.map((kind) => idOf(kind, problem))
       .find((id) => found.has(id)) ?? findBootFault(problem, merged, scene)
   return {
-    problems: merged
-      .map((problem) => withNodeWords(withoutHarmfulAdvice(problem, scene)))
-      .sort(byUrgency),
+    problems: merged.toSorted(byUrgency),
     isOver: (problem) =>
       canJudge(problem, scene) &&
       isSeen(problem) &&
@@ -214,27 +238,6 @@ const withNamesake = (problem: Problem, { snapshot }: Scene): Problem => {
     evidence: [...problem.evidence, { ...pageLine('Same name', `${other.vmid}`), key: 'namesake' }],
   }
 }
-
-const withNodeWords = (problem: Problem): Problem => {
-  if (!isKeyOf('node', problem.object) || !isServiceOutage(problem)) return problem
-  const words = { ...problem.words }
-  if (words.headline) words.headline = rewordForNode(words.headline)
-  if (words.past) words.past = rewordForNode(words.past)
-  if (words.why) words.why = words.why.map(rewordForNode)
-  return {
-    ...problem,
-    words,
-    says: rewordForNode(problem.says),
-    nextStep: problem.nextStep && rewordForNode(problem.nextStep),
-    evidence: problem.evidence.map((line) => ({ ...line, label: rewordForNode(line.label) })),
-  }
-}
-
-const urgency: Record<ProblemSeverity, number> = { crit: 0, warn: 1, info: 2 }
-
-/** Rules are listed by importance, and sorting keeps their order within a severity. */
-export const byUrgency = (a: Pick<Problem, 'severity'>, b: Pick<Problem, 'severity'>): number =>
-  urgency[a.severity] - urgency[b.severity]
 
 /** The problem as a sentence: `303 homeassistant crashed.` */
 export const sentenceOf = ({ name, says }: Pick<Problem, 'name' | 'says'>): string =>

@@ -43,6 +43,12 @@ export const essentialLine = (
   sentence = withStop(value),
 ): Evidence => ({ label, value, sentence, isEssential: true })
 
+export const sameCauseLine = (sentence: string): Evidence => ({
+  label: 'Same cause',
+  value: sentence,
+  sentence,
+})
+
 export const nameDisk = (mount: string): string =>
   `The disk ${mount === '/' ? '' : `${mount} `}of {name}`
 

@@ -69,7 +69,7 @@ export const createCauses = (
   const on = (object: string, ...kinds: string[]): Problem[] =>
     kinds.flatMap((kind) => byKey.get(`${kind} ${object}`) ?? [])
   const ofNode = (name: string) => [
-    ...on(keyOf('node', name), 'node.lost', 'node.down').filter(({ partOf }) => !partOf),
+    ...on(keyOf('node', name), 'node.lost', 'node.down'),
     ...on('cluster', 'quorum.lost').filter(({ nodes }) => nodes?.includes(name)),
   ]
   const away = snapshot.storages.filter((storage) =>

@@ -16,9 +16,9 @@ import { isListedIn } from '../../diagnosis/evidence/groups.ts'
 import { CAUSE_WORDS, describePast, meaningOf } from '../../diagnosis/reasons.ts'
 import { listDiagnoses } from '../../diagnosis/record.ts'
 import { vmidOf } from '../../repairs/repair.ts'
-import { asPartOf } from '../part-of.ts'
 import type { Problem } from '../problems.ts'
 import type { Scene } from '../types.ts'
+import type { CauseLink } from './graph.ts'
 
 const ID = 'check.down jarvis way'
 /** One that is examined first waits this long at most for those that have failed with it. */
@@ -104,60 +104,57 @@ const problemOf = (
       passedAt: Math.min(...states.map(({ passedAt = 0 }) => passedAt)),
     },
     victims: states.map(({ check }) => harmless(check.name)),
-    services: parts.reduce((sum, { services = 0 }) => sum + services, 0),
     isCertain: scene.now - since >= WAIT_FOR_CAUSE_MS,
   }
 }
 
 /** It has not recovered while its checks fail for another cause, so it becomes a part of that. */
-const handedOver = (scene: Scene, problemBehind: ProblemBehind): Problem[] => {
+const linkToNewCause = (scene: Scene, problemBehind: ProblemBehind): CauseLink[] => {
   const open = scene.openOn?.('check.down', 'jarvis').find(({ id }) => id === ID) ?? {}
   const states = (scene.checks ?? []).filter(
     (state) => state.status === 'down' && isListedIn(open, state),
   )
   const cause = states.map(problemBehind).find(Boolean)
-  return cause ? asPartOf({ ...problemOf([], states, scene), keepsWords: true }, cause, scene) : []
+  if (!cause) return []
+  const way = { ...problemOf([], states, scene), keepsWords: true }
+  return [{ causes: [cause], effects: [way], areSymptoms: true }]
 }
 
 type ProblemBehind = (state: CheckState) => Problem | undefined
 
 /** `outages`: the failing checks that nothing else explains, by the id of their problem. */
-export const withOneBrokenWay = (
+export const findBrokenWay = (
   problems: Problem[],
   outages: ReadonlyMap<string, CheckState[]>,
   scene: Scene,
   problemBehind: ProblemBehind,
-): Problem[] => {
-  const parts = problems.filter(
+): { problems: Problem[]; links: CauseLink[] } => {
+  const unexplained = problems.filter(({ id }) => outages.get(id)?.length)
+  const parts = unexplained.filter(
     (problem) =>
-      (isShared(problem) || fellSilentWithOthers(problem, problems, scene)) &&
+      (isShared(problem) || fellSilentWithOthers(problem, unexplained, scene)) &&
       problem.severity === 'crit' &&
       problem.object !== 'jarvis' &&
-      !problem.partOf &&
       !scene.isMuted?.(problem) &&
       !scene.hasOwnRunbook?.(problem),
   )
   const [first] = parts
-  if (!first) return [...problems, ...handedOver(scene, problemBehind)]
+  if (!first) return { problems, links: linkToNewCause(scene, problemBehind) }
   if (parts.every(({ object }) => object === first.object) && scene.sinceOf?.(ID) === undefined) {
     const isUndecided = (state: CheckState): boolean =>
       machineOf(state.check) !== undefined &&
       diagnosisOf(state, scene)?.cause === 'unknown' &&
       scene.now - Math.min(state.since, first.since ?? 0) < TOGETHER_MS
     const isWaiting = [...outages.values()].flat().some(isUndecided)
-    return problems.map((problem) =>
-      parts.includes(problem) ? { ...problem, isWaiting } : problem,
-    )
+    return {
+      problems: problems.map((one) => (parts.includes(one) ? { ...one, isWaiting } : one)),
+      links: [],
+    }
   }
-  const whole = problemOf(
-    parts,
-    parts.flatMap(({ id }) => outages.get(id) ?? []),
-    scene,
-  )
-  return [
-    whole,
-    ...problems.flatMap((problem) =>
-      parts.includes(problem) ? asPartOf(problem, whole, scene) : problem,
-    ),
-  ]
+  const states = parts.flatMap(({ id }) => outages.get(id) ?? [])
+  const whole = problemOf(parts, states, scene)
+  return {
+    problems: [whole, ...problems],
+    links: [{ causes: [whole], effects: parts, areSymptoms: true }],
+  }
 }

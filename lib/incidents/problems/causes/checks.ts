@@ -1,26 +1,29 @@
 /**
- * One cause, one incident: a failed check that another problem explains is listed there, and has no problem
- * of its own. Pure.
+ * Puts the checks into the graph of causes: a failed check that another problem explains is listed there, and has
+ * no problem of its own. Pure.
  */
 
 import { minutes } from '../../../base/clock.ts'
+import { groupBy } from '../../../base/group-by.ts'
 import { harmless } from '../../../base/sanitize.ts'
 import { machineOf } from '../../../cluster/checks/define.ts'
 import { splitCheckName } from '../../../cluster/checks/names.ts'
 import type { CheckState } from '../../../cluster/checks/types.ts'
 import { diagnosisOf, problemOfService } from '../../diagnosis/evidence/collect.ts'
 import { guestOf, isTroubled, namesOf } from '../../diagnosis/evidence/failing-checks.ts'
-import { groupFailingChecks } from '../../diagnosis/evidence/groups.ts'
+import { groupFailingChecks, isListedIn } from '../../diagnosis/evidence/groups.ts'
 import { listChecksOf } from '../../diagnosis/evidence/need-states.ts'
 import { parentIn, serviceOf } from '../../diagnosis/evidence/target.ts'
+import { type Diagnosis, listDiagnoses } from '../../diagnosis/record.ts'
+import { isOpen } from '../../diagnosis/scene.ts'
 import { findFailed } from '../../diagnosis/service-kinds.ts'
-import { asPartOf } from '../part-of.ts'
 import type { Problem } from '../problems.ts'
 import { findingOf } from '../subjects/checks.ts'
 import type { Finding, Scene } from '../types.ts'
 import { essentialLine } from '../words.ts'
 import { createCauses, GUEST_DOWN, isSilent } from './behind-check.ts'
-import { withOneBrokenWay } from './broken-way.ts'
+import { findBrokenWay } from './broken-way.ts'
+import type { CauseGraph, CauseLink } from './graph.ts'
 
 const DOWN = [...GUEST_DOWN, 'quorum.lost', 'node.lost', 'node.down', 'storage.away']
 
@@ -28,107 +31,99 @@ const DOWN = [...GUEST_DOWN, 'quorum.lost', 'node.lost', 'node.down', 'storage.a
 const FLAP_MS = minutes(10)
 const LAG_MS = minutes(2)
 
-export const withOneCause = (problems: Problem[], scene: Scene): Problem[] => {
+export type TracedChecks = {
+  /** An outage keeps only the checks that nothing else explains, so that only they decide its step. */
+  problems: Problem[]
+  links: CauseLink[]
+  /** Lists each check in the problem at the root of its failure. */
+  listIn(graph: CauseGraph): Problem[]
+}
+
+export const traceChecks = (found: Problem[], scene: Scene): TracedChecks => {
   const { checks = [] } = scene
-  if (checks.length === 0) return problems
   const outages = groupFailingChecks(scene)
   const isCutOff = isOwnNetworkDown(checks, scene)
-  const watched = watchedIn(scene)
-  // A check of an open port passes while its service hangs, so it cannot report that.
-  for (const { id, outage, object } of problems.filter(({ id }) => watched.has(id))) {
-    const { reason, service } = outage?.diagnoses[0] ?? {}
-    const own = service ? listChecksOf(object, service, scene) : []
-    // A check that has recovered since the look knows more than that look.
-    const lookedAt = scene.inside?.(object)?.at ?? 0
-    const isBlind = own.every(
-      ({ status, last, since }) => status === 'up' && last?.code === 'ok' && since <= lookedAt,
-    )
-    if (isBlind && (reason === 'frozen' || reason === 'deadlocked')) watched.delete(id)
-  }
-  const candidates = problems.filter(({ id }) => !watched.has(id))
-  const causeOf = createCauses(candidates, scene, outages, isCutOff)
-  const affected = new Map<string, CheckState[]>()
-  // While every check passes, only something that is down can affect one.
-  const isCalm = outages.length === 0 && !problems.some(({ kind }) => DOWN.includes(kind))
-  for (const state of isCalm ? [] : checks) {
-    const id = causeOf(state)?.id
-    if (id) affected.set(id, [...(affected.get(id) ?? []), state])
-  }
-  const unexplained = new Map(
-    outages.map(({ id, states }) => [id, states.filter((state) => !causeOf(state))]),
+  const watched = listWatched(found, scene)
+  const findCause = createCauses(
+    found.filter(({ id }) => !watched.has(id)),
+    scene,
+    outages,
+    isCutOff,
   )
+  // While every check passes, only something that is down can affect one.
+  const isCalm = outages.length === 0 && !found.some(({ kind }) => DOWN.includes(kind))
+  const causes = new Map(isCalm ? [] : checks.map((state) => [state, findCause(state)]))
+  const outageOf = new Map(outages.flatMap((one) => one.states.map((state) => [state, one])))
+  const unexplained = new Map(
+    outages.map(({ id, states }) => [id, states.filter((state) => !causes.get(state))]),
+  )
+  const doubtful = doubtfulIn(scene).map(({ check }) => harmless(check.name))
 
-  const withAffected = (problem: Problem, own: readonly CheckState[] = []): Problem => {
-    const states = affected.get(problem.id)
-    if (!states && own.length === 0) return problem
-    const services = countServices([...own, ...(states ?? [])])
-    return { ...(states ? listing(problem, states, isCutOff) : problem), services }
-  }
-  /** It keeps only the checks that nothing else explains, so that only they decide its step. */
-  const judgeOutage = (problem: Problem): Problem[] => {
-    const outage = outages.find(({ id }) => id === problem.id)
-    // Its checks pass, and it only stays for the last steps of its repair.
-    if (!outage) return [problem]
-    const [all, own] = [outage.states, unexplained.get(problem.id)!]
-    if (own.length === 0) return asPartOf(problem, causeOf(all[0]!)!, scene)
+  const narrow = (problem: Problem): Problem[] => {
     const { id, kind } = problem
-    const found = own.length < all.length ? findingOf({ ...outage, states: own }, scene) : [problem]
-    return found.map((finding) => ({
-      ...withAffected({ ...finding, id, kind }, own),
+    // A passing check says nothing about Docker's own test, which may ask for more.
+    if (watched.has(id) && problem.cause !== 'unhealthy')
+      return [{ ...problem, mayRepair: false, isLeftToCheck: true }]
+    const own = unexplained.get(id) ?? []
+    if (own.length === 0) return [problem]
+    const outage = outageOf.get(own[0]!)!
+    const isWhole = own.length === outage.states.length
+    return (isWhole ? [problem] : findingOf({ ...outage, states: own }, scene)).map((finding) => ({
+      ...finding,
+      id,
+      kind,
       isWaiting: finding.isWaiting || own.every((state) => awaitsParent(state, finding, checks)),
     }))
   }
-  const judgeWatched = (problem: Problem): Problem[] => {
-    const ofGuest = problems.filter(
-      ({ kind, object }) => kind === 'check.down' && object === problem.object,
-    )
-    const outage = ofGuest.find((one) =>
-      one.outage?.diagnoses.some(({ service }) => service?.name === problem.detail),
-    )
-    if (outage) return asPartOf(problem, outage, scene)
-    // A passing check says nothing about Docker's own test, which may ask for more.
-    if (problem.cause === 'unhealthy') return [problem]
-    return scene.sinceOf?.(problem.id) === undefined
-      ? []
-      : [{ ...problem, mayRepair: false, isLeftToCheck: true }]
-  }
-  // The outage of a guest without memory offers more memory itself.
-  const judgeMemory = (problem: Problem): Problem[] => {
-    const outage = problems.find(
-      (one) => one.object === problem.object && one.outage?.diagnoses[0]?.reason === 'memory-full',
-    )
-    return outage ? asPartOf(problem, outage, scene) : [problem]
-  }
-  // An application that crashes for want of its database belongs to the incident of that database.
-  const judgeLoop = (problem: Problem): Problem[] => {
-    const service = { kind: 'container', name: problem.detail ?? '' } as const
-    const victim = listChecksOf(problem.object, service, scene).find(
+  const narrowed = found.flatMap(narrow)
+  const byId = new Map(narrowed.map((problem) => [problem.id, problem]))
+  const problemBehind = (state: CheckState): Problem | undefined =>
+    causes.get(state) ?? byId.get(outageOf.get(state)?.id ?? '')
+
+  /** Returns the problem of which this one is only a symptom. */
+  const findSource = (problem: Problem): Problem | undefined => {
+    const { id, kind, object, detail = '' } = problem
+    const findOutage = (fits: (diagnoses: readonly Diagnosis[]) => boolean) =>
+      found.find(
+        (one) => one.object === object && one.kind === 'check.down' && fits(listDiagnoses(one)),
+      )
+    // The outage of a guest without memory offers more memory itself.
+    if (kind === 'guest.memory') return findOutage(([first]) => first?.reason === 'memory-full')
+    if (watched.has(id))
+      return findOutage((all) => all.some(({ service }) => service?.name === detail))
+    if (unexplained.get(id)?.length === 0)
+      return causes.get(outages.find((one) => one.id === id)!.states[0]!)
+    if (findFailed(kind) !== 'loop') return undefined
+    // An application that crashes for want of its database belongs to the incident of that database.
+    const victim = listChecksOf(object, { kind: 'container', name: detail }, scene).find(
       (state) => diagnosisOf(state, scene)?.failedNeed,
     )
-    const cause = victim && causeOf(victim)
-    return cause && cause.id !== problem.id
-      ? asPartOf(problem, cause, scene)
-      : [withAffected(problem)]
+    return victim && causes.get(victim)
   }
-  const judged = problems.flatMap((problem) => {
-    if (problem.kind === 'guest.memory') return judgeMemory(problem)
-    if (watched.has(problem.id)) return judgeWatched(problem)
-    if (findFailed(problem.kind) === 'loop') return judgeLoop(problem)
-    return problem.kind === 'check.down' ? judgeOutage(problem) : withAffected(problem)
+  const links = narrowed.flatMap((problem): CauseLink | [] => {
+    const source = findSource(problem)
+    return source ? { causes: [source], effects: [problem], areSymptoms: true } : []
   })
-  const problemBehind = (state: CheckState): Problem | undefined => {
-    const outage = outages.find(({ states }) => states.includes(state))
-    return causeOf(state) ?? judged.find(({ id }) => id === outage?.id)
+  const way = findBrokenWay(narrowed, unexplained, scene, problemBehind)
+  const isInDoubt = ({ kind, outage, mayRepair }: Problem): boolean =>
+    kind === 'check.down' && !mayRepair && !!outage?.checks.every((name) => doubtful.includes(name))
+
+  return {
+    problems: way.problems.map((one) => (isInDoubt(one) ? { ...one, isWaiting: true } : one)),
+    links: [...links, ...way.links],
+    listIn({ problems, rootOf }) {
+      const listed = groupBy(checks, (state) => rootOf(problemBehind(state)?.id ?? ''))
+      return problems
+        .filter(({ id, isLeftToCheck }) => !isLeftToCheck || isOpen(scene, id))
+        .map((problem) => {
+          const states = listed.get(problem.id)
+          if (!states) return problem
+          const others = states.filter((state) => !isListedIn(problem, state))
+          const told = others.length > 0 ? listing(problem, others, isCutOff) : problem
+          return { ...told, services: countServices(states) }
+        })
+    },
   }
-  if (outages.length === 0) return judged
-  const doubtful = doubtfulIn(scene).map(({ check }) => harmless(check.name))
-  return withOneBrokenWay(judged, unexplained, scene, problemBehind).map((problem) =>
-    problem.kind === 'check.down' &&
-    problem.outage?.checks.every((name) => doubtful.includes(name)) &&
-    !problem.mayRepair
-      ? { ...problem, isWaiting: true }
-      : problem,
-  )
 }
 
 /**
@@ -149,9 +144,20 @@ const doubtfulIn = (scene: Scene): CheckState[] => {
   )
 }
 
-/** The problems of units and containers that a check reports and repairs, with a better proof. */
-const watchedIn = (scene: Scene): Set<string> =>
-  new Set(
+/** A check of an open port passes while its service hangs, so it cannot report that. */
+const isBlindTo = ({ object, outage }: Problem, scene: Scene): boolean => {
+  const { reason, service } = outage?.diagnoses[0] ?? {}
+  if (reason !== 'frozen' && reason !== 'deadlocked') return false
+  // A check that has recovered since the look knows more than that look.
+  const lookedAt = scene.inside?.(object)?.at ?? 0
+  return (service ? listChecksOf(object, service, scene) : []).every(
+    ({ status, last, since }) => status === 'up' && last?.code === 'ok' && since <= lookedAt,
+  )
+}
+
+/** Returns the ids of the problems of units and containers that a check reports and repairs, with a better proof. */
+const listWatched = (problems: readonly Problem[], scene: Scene): Set<string> => {
+  const watched = new Set(
     (scene.checks ?? []).flatMap((state) => {
       const service = state.status === 'down' ? serviceOf(state) : state.owner
       const isWatching = state.check.origin !== 'environment' && !state.isOfEarlierGuest
@@ -159,6 +165,10 @@ const watchedIn = (scene: Scene): Set<string> =>
       return service && guest ? problemOfService(service, guest) : []
     }),
   )
+  return new Set(
+    problems.filter((one) => watched.has(one.id) && !isBlindTo(one, scene)).map(({ id }) => id),
+  )
+}
 
 /** The check that it depends on has failed and is not down yet, or has not run since. */
 const awaitsParent = (

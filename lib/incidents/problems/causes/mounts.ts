@@ -7,10 +7,10 @@ import type { StorageConfig } from '../../../cluster/proxmox/storage.ts'
 import type { Vmid } from '../../../cluster/proxmox/types.ts'
 import type { GuestState, StorageState } from '../../../cluster/state/types.ts'
 import { nodeOf } from '../../repairs/repair.ts'
-import { asPartOf } from '../part-of.ts'
 import type { Problem } from '../problems.ts'
 import { realGuestsOn, storageConfigOf, storageKey } from '../scene.ts'
 import type { Scene } from '../types.ts'
+import type { FindLinks } from './graph.ts'
 
 export const listStoragesOn = (path: string, node: string, scene: Scene): StorageState[] =>
   scene.snapshot.storages.filter(
@@ -61,10 +61,10 @@ const explains = (mount: Problem, { kind, object }: Problem, scene: Scene): bool
     .includes(object)
 }
 
-export const withMountCauses = (problems: Problem[], scene: Scene): Problem[] => {
-  const mounts = problems.filter((one) => one.kind === 'mount.failed' && !scene.isMuted?.(one))
-  return problems.flatMap((problem) => {
-    const cause = mounts.find((mount) => explains(mount, problem, scene))
-    return cause && !scene.hasOwnRunbook?.(problem) ? asPartOf(problem, cause, scene) : problem
-  })
-}
+export const linkMounts: FindLinks = (problems, scene) =>
+  problems
+    .filter(({ kind }) => kind === 'mount.failed')
+    .map((mount) => ({
+      causes: [mount],
+      effects: problems.filter((one) => explains(mount, one, scene)),
+    }))

@@ -6,14 +6,12 @@ import { isBelow, nameOf } from '../../../base/sanitize.ts'
 import { isServiceOutage } from '../../../base/sentences/problem.ts'
 import { guestKey } from '../../../cluster/state/find-guest.ts'
 import type { GuestState, NodeState, StorageState, Use } from '../../../cluster/state/types.ts'
-import { asPartOf } from '../part-of.ts'
 import type { Problem } from '../problems.ts'
 import { nodeKey, onlineNodes, realGuestsOn, storageKey } from '../scene.ts'
 import type { Evidence, Scene } from '../types.ts'
+import { sameCauseLine } from '../words.ts'
 import { freeOf, poolBelow, poolName, storageLimiting, storagesOnPool } from '../zfs.ts'
-
-/** The first of `causes` that has an incident leads, or else the first. `effects` never lead. */
-type Group = { causes: Problem[]; effects: Problem[] }
+import type { CauseLink, FindLinks } from './graph.ts'
 
 const MOST_GUESTS = 30
 const MiB = 1024 ** 2
@@ -43,7 +41,12 @@ const mayLackDisk = (problem: Problem): boolean =>
   isServiceOutage(problem) ||
   problem.kind === 'guest.unresponsive'
 
-const groupsOf = (node: NodeState, pool: string, problems: Problem[], scene: Scene): Group[] => {
+const linkPool = (
+  node: NodeState,
+  pool: string,
+  problems: readonly Problem[],
+  scene: Scene,
+): CauseLink[] => {
   const on = (object: string, kind: string): Problem[] =>
     problems.filter((one) => one.object === object && one.kind === kind)
   const ofPool = (kind: string): Problem[] =>
@@ -99,32 +102,32 @@ const groupsOf = (node: NodeState, pool: string, problems: Problem[], scene: Sce
     if (!guests) return []
     return [
       ...on(nodeKey(node), 'process.stuck'),
-      ...problems.filter((one) => guests.includes(one.object) && !one.partOf && mayLackDisk(one)),
+      ...problems.filter((one) => guests.includes(one.object) && mayLackDisk(one)),
     ]
   }
+  const tell: CauseLink['tell'] = (root, effects) => ({
+    ...root,
+    evidence: [...root.evidence, ...guestsOn(node, pool, scene), ...effects.map(lineOf)],
+    victims: effects.filter(isFrozen).map(({ name }) => name),
+  })
   return [
-    { causes, effects: causes.length > 0 ? effectsOfFull() : [] },
+    { causes, effects: causes.length > 0 ? effectsOfFull() : [], tell },
     // A rescan of its storages cannot help: pvestatd already tries to import the pool every 10 s.
     {
       causes: [...ofPool('pool.missing'), ...ofPool('pool.suspended')],
       effects: [...ofStorages(own, 'storage.away'), ...effectsOfSuspension()],
+      tell,
     },
   ]
 }
 
 const isFrozen = ({ kind }: Problem): boolean => kind === 'guest.io-error'
 
-const linesOf = (part: Problem): Evidence[] => [
-  // After a restart, only its label tells that a victim is no news.
-  isFrozen(part)
-    ? { label: part.name, value: 'frozen until its pool has room' }
-    : {
-        label: 'Same cause',
-        value: `${part.name} ${part.says}.`,
-        sentence: `${part.name} ${part.says}.`,
-      },
-  ...part.evidence.filter(({ key }) => key === 'affected'),
-]
+/** After a restart, only its label tells that a victim is no news. */
+const lineOf = (effect: Problem): Evidence =>
+  isFrozen(effect)
+    ? { label: effect.name, value: 'frozen until its pool has room' }
+    : sameCauseLine(`${effect.name} ${effect.says}.`)
 
 /** Also those that are stopped, or have no problem of their own yet. */
 const guestsOn = (node: NodeState, pool: string, scene: Scene): Evidence[] => {
@@ -136,32 +139,9 @@ const guestsOn = (node: NodeState, pool: string, scene: Scene): Evidence[] => {
   return guests.length > 0 ? [{ label: 'Guests on it', value }] : []
 }
 
-const listing = (leader: Problem, parts: readonly Problem[], guests: Evidence[]): Problem => ({
-  ...leader,
-  severity: parts.some(({ severity }) => severity === 'crit') ? 'crit' : leader.severity,
-  evidence: [...leader.evidence, ...guests, ...parts.flatMap(linesOf)],
-  victims: parts.filter(isFrozen).map(({ name }) => name),
-  services: parts.reduce((sum, { services = 0 }) => sum + services, leader.services ?? 0),
-})
-
-export const withPoolCauses = (problems: Problem[], scene: Scene): Problem[] => {
-  if (
-    !problems.some(({ kind }) => /^(?:pool\.(?:space|missing|suspended)|storage\.full)$/.test(kind))
-  )
-    return problems
-  const isHeard = (one: Problem): boolean => !scene.isMuted?.(one)
-  const replaced = new Map<Problem, Problem[]>()
-  for (const node of onlineNodes(scene))
-    for (const pool of scene.poolsOf?.(node.name) ?? [])
-      for (const { causes, effects } of groupsOf(node, pool, problems, scene)) {
-        const heard = causes.filter(isHeard)
-        const leader = heard.find(({ id }) => scene.sinceOf?.(id) !== undefined) ?? heard[0]
-        const parts = [...heard, ...effects.filter(isHeard)].filter(
-          (one) => one !== leader && !replaced.has(one) && !scene.hasOwnRunbook?.(one),
-        )
-        if (!leader) continue
-        replaced.set(leader, [listing(leader, parts, guestsOn(node, pool, scene))])
-        for (const part of parts) replaced.set(part, asPartOf(part, leader, scene))
-      }
-  return problems.flatMap((problem) => replaced.get(problem) ?? problem)
-}
+export const linkPools: FindLinks = (problems, scene) =>
+  problems.some(({ kind }) => /^(?:pool\.(?:space|missing|suspended)|storage\.full)$/.test(kind))
+    ? onlineNodes(scene).flatMap((node) =>
+        (scene.poolsOf?.(node.name) ?? []).flatMap((pool) => linkPool(node, pool, problems, scene)),
+      )
+    : []

@@ -2,10 +2,9 @@
 import { minutes } from '../../../base/clock.ts'
 import { keyOf } from '../../../base/keys.ts'
 import type { NodeState } from '../../../cluster/state/types.ts'
-import { asPartOf } from '../part-of.ts'
-import type { Problem } from '../problems.ts'
 import { nodeKey, onlineNodes } from '../scene.ts'
 import type { Scene } from '../types.ts'
+import type { FindLinks } from './graph.ts'
 
 export const QUORUM_LOST = 'quorum.lost cluster'
 
@@ -35,15 +34,13 @@ export const nodesOfQuorum = (scene: Scene): NodeState[] => {
   return now - lastReturn < LATE_NODE_MS ? nodes.filter(({ since }) => since <= lastReturn) : []
 }
 
-export const withLostVotes = (problems: Problem[], scene: Scene): Problem[] => {
-  const quorum = problems.find(({ id }) => id === QUORUM_LOST)
-  if (!quorum?.nodes || scene.isMuted?.(quorum)) return problems
-  const objects = quorum.nodes.map((name) => keyOf('node', name))
-  return problems.flatMap((problem) =>
-    problem.kind === 'node.lost' &&
-    objects.includes(problem.object) &&
-    !scene.hasOwnRunbook?.(problem)
-      ? asPartOf(problem, quorum, scene)
-      : problem,
-  )
-}
+export const linkLostVotes: FindLinks = (problems) =>
+  problems
+    .filter(({ id }) => id === QUORUM_LOST)
+    .map((quorum) => ({
+      causes: [quorum],
+      effects: problems.filter(
+        ({ kind, object }) =>
+          kind === 'node.lost' && quorum.nodes?.some((name) => keyOf('node', name) === object),
+      ),
+    }))

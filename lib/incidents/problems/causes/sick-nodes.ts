@@ -1,24 +1,12 @@
 /** What the API shows of a sick node belongs to the incident that names the cause. Pure. */
-import { seconds } from '../../../base/clock.ts'
 import { keyOf } from '../../../base/keys.ts'
-import { nameOf } from '../../../base/sanitize.ts'
 import { API_URLS, GUEST_UNIT, NODE_UNITS } from '../../../cluster/probes/checkup/script.ts'
-import type { NodeState } from '../../../cluster/state/types.ts'
-import { isOpen } from '../../diagnosis/scene.ts'
-import { asPartOf } from '../part-of.ts'
+import { OF_API } from '../details/checkups.ts'
 import type { Problem } from '../problems.ts'
-import { nodeKey } from '../scene.ts'
-import { describeFault, listFaults, quoteFault } from '../subjects/sick-nodes.ts'
+import type { ProblemKind } from '../registry.ts'
 import type { Scene } from '../types.ts'
-import { essentialLine } from '../words.ts'
+import type { FindLinks } from './graph.ts'
 import { lostNodes } from './quorum.ts'
-
-const OF_API = ['cluster.unreachable', 'node.api', 'node.silent']
-/** A check-up gives pmxcfs five seconds, and starts with the next poll. */
-const CHECKUP_MS = seconds(12)
-
-/** The API answers this soon after its cause is gone, also on a busy node. */
-const RETURNS_MS = seconds(45)
 
 const explains = (sick: Problem, problem: Problem, scene: Scene): boolean => {
   const { kind, object, detail = '', failedStart } = problem
@@ -44,87 +32,29 @@ const explains = (sick: Problem, problem: Problem, scene: Scene): boolean => {
 const isLeftOver = (unit: string, dead: readonly string[]): boolean =>
   dead.includes('pve-cluster') && unit.startsWith('pve')
 
-const listNodes = ({ object }: Pick<Problem, 'object'>, { snapshot }: Scene): NodeState[] =>
-  snapshot.nodes.filter((node) => object === 'cluster' || nodeKey(node) === object)
-
-/** SSH has worked until now, and is about to tell whether the node is on. */
-const awaitsCheckup = (problem: Problem, scene: Scene): boolean =>
-  scene.now - (scene.seenAtOf?.(problem.id) ?? scene.now) < CHECKUP_MS &&
-  listNodes(problem, scene).some((node) => !node.answersSsh && listFaults(scene, node.name))
-
-const isGravelySick = (problem: Pick<Problem, 'object'>, scene: Scene): boolean =>
-  listNodes(problem, scene).some(
-    (node) => scene.severityOf?.(`node.sick ${nodeKey(node)}`) === 'crit',
-  )
-
-/** A side effect that ends first would be reported as resolved while the guests are still off. */
-export const awaitsSickNode = (problem: Pick<Problem, 'kind' | 'object'>, scene: Scene): boolean =>
-  [...OF_API, 'cluster.hidden'].includes(problem.kind) && isGravelySick(problem, scene)
-
-/** A check-up sees a repair before the poll does. */
-const awaitsApi = (problem: Problem, scene: Scene): boolean =>
-  scene.now - (scene.seenAtOf?.(problem.id) ?? scene.now) < RETURNS_MS &&
-  listNodes(problem, scene).some((node) => isOpen(scene, 'node.sick', nodeKey(node)))
-
-const addCheckup = (problem: Problem, scene: Scene): Problem => {
-  const nodes = listNodes(problem, scene)
-  for (const { name } of nodes) {
-    const fault = listFaults(scene, name)?.find(({ subject }) =>
-      problem.kind === 'node.silent'
-        ? subject === 'pvestatd'
-        : /^pve(?:daemon|proxy)$/.test(subject),
-    )
-    if (!fault) continue
-    const { says, nextStep } = describeFault(fault)
-    const cause = essentialLine('Cause', `${nameOf(name)} ${says}`)
-    // An alert quotes a log only in place of a reason, and the error of the connection says less.
-    const rest = problem.evidence.filter(({ key }) => key !== 'reason' || !fault.line)
-    return { ...problem, nextStep, evidence: [cause, ...quoteFault(fault), ...rest] }
-  }
-  if (problem.cause !== 'unreachable' || nodes.length === 0) return problem
-  const readCheckup = ({ name }: NodeState) => scene.probes.node('checkup', name)
-  if (nodes.every((node) => readCheckup(node).failure?.kind === 'unreachable')) {
-    const nextStep = 'SSH does not answer either. Check the power and the network.'
-    return { ...problem, nextStep, isOutOfReach: true }
-  }
-  const serving = nodes.find((node) => {
-    const read = readCheckup(node)
-    return node.answersSsh && read.isKnown && read.value.servesApi
-  })
-  if (!serving) return problem
-  const nextStep = `The API of ${nameOf(serving.name)} answers on the node itself. Check whether a firewall blocks port 8006.`
-  return { ...problem, nextStep }
-}
-
 /** The boot checks do not run on a node without its API, so the warning that has come true is no finding now. */
 const listWarnings = (sick: Problem, scene: Scene): Problem[] =>
-  ((scene.openOn?.('node.next-boot', sick.object) ?? []) as Problem[]).filter((one) =>
-    explains(sick, one, scene),
-  )
+  (scene.openOn?.('node.next-boot', sick.object) ?? []) as Problem[]
 
-export const withSickCauses = (problems: Problem[], scene: Scene): Problem[] => {
-  const sick = problems.filter((one) => one.kind === 'node.sick' && !scene.isMuted?.(one))
-  // The API of the only node is that of the cluster.
-  const ofOnlyApi = scene.snapshot.cluster.standalone
-    ? problems.find((one) => one.kind === 'cluster.unreachable' && !scene.isMuted?.(one))
-    : undefined
-  // Proxmox cannot list its members while its host name has no address.
-  const ofName = problems.find((one) => one.kind === 'node.next-boot' && one.detail === 'name')
-  const warnings = sick
-    .flatMap((one) => listWarnings(one, scene))
-    .filter(({ id }) => !problems.some((one) => one.id === id))
-  return [...problems, ...warnings].flatMap((problem) => {
-    const cause =
-      sick.find((one) => explains(one, problem, scene)) ??
-      (problem.kind === 'node.api' ? ofOnlyApi : undefined) ??
-      (problem.kind === 'cluster.hidden' && problem.detail === 'status' ? ofName : undefined)
-    if (cause && !scene.hasOwnRunbook?.(problem)) return asPartOf(problem, cause, scene)
-    const isLoss = problem.kind === 'node.lost' || problem.kind === 'cluster.unreachable'
-    if (isLoss && awaitsCheckup(problem, scene)) return { ...problem, isWaiting: true }
-    // The repair starts the services one after the other.
-    const isOfProxmox = problem.kind === 'service.failed' && problem.detail?.startsWith('pve')
-    if (isOfProxmox && isGravelySick(problem, scene)) return { ...problem, isWaiting: true }
-    if (!OF_API.includes(problem.kind)) return problem
-    return awaitsApi(problem, scene) ? { ...problem, isWaiting: true } : addCheckup(problem, scene)
-  })
+export const linkSickNodes: FindLinks = (problems, scene) => {
+  const ofKind = (kind: ProblemKind, detail?: string): Problem[] =>
+    problems.filter((one) => one.kind === kind && (!detail || one.detail === detail))
+  return [
+    ...ofKind('node.sick').map((sick) => ({
+      causes: [sick],
+      effects: [...problems, ...listWarnings(sick, scene)].filter((one) =>
+        explains(sick, one, scene),
+      ),
+    })),
+    // The API of the only node is that of the cluster.
+    {
+      causes: scene.snapshot.cluster.standalone ? ofKind('cluster.unreachable') : [],
+      effects: ofKind('node.api'),
+    },
+    // Proxmox cannot list its members while its host name has no address.
+    {
+      causes: ofKind('node.next-boot', 'name').slice(0, 1),
+      effects: ofKind('cluster.hidden', 'status'),
+    },
+  ]
 }

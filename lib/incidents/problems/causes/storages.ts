@@ -9,18 +9,21 @@ import type { Problem } from '../problems.ts'
 import { kindInfo, type ProblemKind } from '../registry.ts'
 import { isOnRootDisk } from '../root-disk.ts'
 import { datastoreOf, storageConfigOf, storageKey } from '../scene.ts'
-import type { Evidence, ProblemSeverity, Scene } from '../types.ts'
+import type { Scene } from '../types.ts'
+import { byUrgency } from '../urgency.ts'
+import { sameCauseLine } from '../words.ts'
+import type { CauseLink, CauseRef, FindLinks } from './graph.ts'
 
-type Member = { id: string; kind: ProblemKind }
+type Member = CauseRef
 type Layout = Pick<Scene, 'snapshot' | 'probes' | 'backupServers'>
 type Leader = Member & Pick<Problem, 'severity'>
 
-const member = (kind: ProblemKind, ...rest: string[]): Member => ({
-  id: [kind, ...rest].join(' '),
+const member = (kind: ProblemKind, object: string, ...rest: string[]): Member => ({
+  id: [kind, object, ...rest].join(' '),
   kind,
+  object,
 })
 
-const SEVERITIES: readonly ProblemSeverity[] = ['info', 'warn', 'crit']
 const UNREAD_BACKUPS = member('cluster.hidden', 'cluster', 'backups')
 
 /** The deepest cause first. */
@@ -68,12 +71,12 @@ const leadersOf = (
 ): Leader[] => {
   const open: Leader[] = []
   const opening: Leader[] = []
-  for (const { id, kind } of chain) {
+  for (const { id, kind, object } of chain) {
     const [problem, openAs] = [found.get(id), scene.severityOf?.(id)]
     const severity = problem?.severity ?? openAs
-    if (!severity || scene.isMuted?.({ kind, object: id.split(' ')[1]! })) continue
-    if (openAs) open.push({ id, kind, severity })
-    else if (kindInfo(kind).opensAfter === 0) opening.push({ id, kind, severity })
+    if (!severity || scene.isMuted?.({ kind, object })) continue
+    if (openAs) open.push({ id, kind, object, severity })
+    else if (kindInfo(kind).opensAfter === 0) opening.push({ id, kind, object, severity })
   }
   return [...open, ...opening]
 }
@@ -83,46 +86,51 @@ const canList = (leader: Leader, problem: Problem, chain: readonly Member[]): bo
   const depth = ({ id }: Member): number => chain.findIndex((one) => one.id === id)
   const { repair } = kindInfo(problem.kind)
   const losesRepair = repair !== undefined && repair !== kindInfo(leader.kind).repair
-  const isAsUrgent = SEVERITIES.indexOf(leader.severity) >= SEVERITIES.indexOf(problem.severity)
+  const isAsUrgent = byUrgency(leader, problem) <= 0
   return isAsUrgent && (depth(leader) < depth(problem) || !losesRepair)
 }
 
-export const withSharedCauses = (problems: Problem[], scene: Scene): Problem[] => {
-  if (!problems.some(({ kind }) => /^(?:storage|pbs|pool)\.|^cluster\.hidden/.test(kind)))
-    return problems
+/** A reading of the disk below a storage brings its own advice. */
+const listReadings: CauseLink['tell'] = (root, effects) => ({
+  ...root,
+  evidence: [
+    ...root.evidence,
+    ...effects.map(({ kind, name, says, nextStep }) => {
+      const advice = nextStep && !/^(?:storage|cluster)\./.test(kind) ? ` ${nextStep}` : ''
+      return sameCauseLine(`${name} ${says}.${advice}`)
+    }),
+  ],
+})
+
+export const linkStorages: FindLinks = (problems, scene) => {
+  if (!problems.some(({ kind }) => /^(?:storage|pbs|pool)\.|^cluster\.hidden/.test(kind))) return []
   const found = new Map(problems.map((problem) => [problem.id, problem]))
-  const listed = new Map<string, Evidence[]>()
-  const list = (problem: Problem, leader: Leader, isCause: boolean): void => {
-    const advice = isCause && problem.nextStep ? ` ${problem.nextStep}` : ''
-    const value = `${problem.name} ${problem.says}.${advice}`
-    const line = { label: 'Same cause', value, sentence: value }
-    listed.set(leader.id, [...(listed.get(leader.id) ?? []), line])
-    found.delete(problem.id)
+  const link = (
+    { id }: Member,
+    findLeader: (problem: Problem) => Leader | undefined,
+  ): CauseLink[] => {
+    // An open incident stays: it would be reported as resolved.
+    const problem = scene.severityOf?.(id) ? undefined : found.get(id)
+    const leader = problem && findLeader(problem)
+    return leader ? [{ causes: [leader], effects: [problem], tell: listReadings }] : []
   }
-  /** An open incident stays: it would be reported as resolved. */
-  const unreported = ({ id }: Member): Problem | undefined =>
-    scene.severityOf?.(id) || listed.has(id) ? undefined : found.get(id)
-
-  for (const storage of scene.snapshot.storages)
-    for (const chain of [whenFull(storage, scene), whenAway(storage, scene)])
-      for (const one of chain.toReversed()) {
-        const problem = unreported(one)
-        if (!problem) continue
-        const leaders = leadersOf(chain, found, scene)
-        const leader = leaders.find(
-          (other) => other.id === one.id || canList(other, problem, chain),
-        )
-        if (leader && leader.id !== one.id) list(problem, leader, !one.kind.startsWith('storage.'))
-      }
-
-  const unread = unreported(UNREAD_BACKUPS)
-  const causes = unlistedStorages(scene).map((s) => leadersOf(whenAway(s, scene), found, scene)[0])
-  if (unread && causes[0] && causes.every(Boolean)) list(unread, causes[0], false)
-
-  return problems
-    .filter(({ id }) => found.has(id))
-    .map((problem) => {
-      const lines = listed.get(problem.id)
-      return lines ? { ...problem, evidence: [...problem.evidence, ...lines] } : problem
-    })
+  const linkChain = (chain: Member[]): CauseLink[] =>
+    chain
+      .toReversed()
+      .flatMap((one) =>
+        link(one, (problem) =>
+          leadersOf(chain, found, scene).find(
+            (other) => other.id === one.id || canList(other, problem, chain),
+          ),
+        ),
+      )
+  return [
+    ...scene.snapshot.storages
+      .flatMap((storage) => [whenFull(storage, scene), whenAway(storage, scene)])
+      .flatMap(linkChain),
+    ...link(UNREAD_BACKUPS, () => {
+      const all = unlistedStorages(scene).map((s) => leadersOf(whenAway(s, scene), found, scene)[0])
+      return all.every(Boolean) ? all[0] : undefined
+    }),
+  ]
 }

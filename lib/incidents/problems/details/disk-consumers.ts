@@ -47,14 +47,13 @@ const describe = ({ of }: ConsumerQuery, { name, amount, log }: Consumer): strin
     : `Its largest part is "${name}", with ${bytes(amount)}.`
 }
 
-export const withDiskConsumers = (problems: Problem[], scene: Scene): Problem[] =>
-  problems.map((problem) => {
-    const search = problem.partOf ? undefined : planSearch(problem, scene)
-    const largest = search && scene.consumerOf?.(search.query)
-    if (largest === 'counting') return { ...problem, isWaiting: true }
-    if (!search || !largest || largest.amount < (search.least ?? 0)) return problem
-    const sentence = describe(search.query, largest).replaceAll('\u2009', ' ')
-    const line = { ...essentialLine('Largest consumer', sentence), key: 'consumer' }
-    const floodingLog = largest.log && { ...largest.log, file: posix.basename(largest.name) }
-    return { ...problem, evidence: [...problem.evidence, line], floodingLog }
-  })
+export const withDiskConsumer = (problem: Problem, scene: Scene): Problem => {
+  const search = problem.partOf ? undefined : planSearch(problem, scene)
+  const largest = search && scene.consumerOf?.(search.query)
+  if (largest === 'counting') return { ...problem, isWaiting: true }
+  if (!search || !largest || largest.amount < (search.least ?? 0)) return problem
+  const sentence = describe(search.query, largest).replaceAll('\u2009', ' ')
+  const line = { ...essentialLine('Largest consumer', sentence), key: 'consumer' }
+  const floodingLog = largest.log && { ...largest.log, file: posix.basename(largest.name) }
+  return { ...problem, evidence: [...problem.evidence, line], floodingLog }
+}

@@ -153,7 +153,9 @@ const tellStory = (restart: Problem, problems: readonly Problem[], scene: Scene)
   ]
 }
 
-export const withRestartStory = (problems: Problem[], scene: Scene): Problem[] =>
-  problems.flatMap((problem) =>
-    problem.kind === 'node.restarted' ? tellStory(problem, problems, scene) : problem,
-  )
+export const withRestartStory = (
+  problem: Problem,
+  scene: Scene,
+  all: readonly Problem[],
+): Problem | Problem[] =>
+  problem.kind === 'node.restarted' ? tellStory(problem, all, scene) : problem

@@ -116,8 +116,7 @@ const explainLoss = (problem: Problem, object: string, scene: Scene): Problem =>
   }
 }
 
-export const withSuspects = (problems: Problem[], scene: Scene): Problem[] =>
-  problems.map((problem) => {
-    const lost = findLostNode(problem, scene)
-    return lost ? explainLoss(problem, lost, scene) : addSuspects(problem, scene)
-  })
+export const withSuspects = (problem: Problem, scene: Scene): Problem => {
+  const lost = findLostNode(problem, scene)
+  return lost ? explainLoss(problem, lost, scene) : addSuspects(problem, scene)
+}

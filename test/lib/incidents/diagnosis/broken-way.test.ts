@@ -1,7 +1,8 @@
 /** Which guests that Jarvis cannot look into are taken for one outage. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { withOneBrokenWay } from '../../../../lib/incidents/problems/causes/broken-way.ts'
+import { findBrokenWay } from '../../../../lib/incidents/problems/causes/broken-way.ts'
+import { buildCauseGraph } from '../../../../lib/incidents/problems/causes/graph.ts'
 
 const test = suite('guests that fall silent together')
 
@@ -20,7 +21,10 @@ const idsWith = (isSluggish) => {
     whyUnseen: () => 'why',
     obstacleOf: () => (isSluggish ? 'no-answer' : undefined),
   }
-  return withOneBrokenWay(problems, new Map(), scene, () => undefined).map(({ id }) => id)
+  const state = { check: { name: 'Shop' }, since: 0 }
+  const outages = new Map(problems.map(({ id }) => [id, [state]]))
+  const way = findBrokenWay(problems, outages, scene, () => undefined)
+  return buildCauseGraph(way.problems, way.links, scene).problems.map(({ id }) => id)
 }
 
 test('they are one problem, unless they are too slow for their own node as well', () => {

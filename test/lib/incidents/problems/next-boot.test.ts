@@ -7,7 +7,8 @@ import type { BootReading } from '../../../../lib/cluster/boot/types.ts'
 import { END } from '../../../../lib/cluster/probes/command.ts'
 import { factProbes } from '../../../../lib/cluster/probes/fact-probes.ts'
 import { findEditOfLine } from '../../../../lib/incidents/diagnosis/suspects/node-files.ts'
-import { withSickCauses } from '../../../../lib/incidents/problems/causes/sick-nodes.ts'
+import { buildCauseGraph } from '../../../../lib/incidents/problems/causes/graph.ts'
+import { linkSickNodes } from '../../../../lib/incidents/problems/causes/sick-nodes.ts'
 import { lookForProblems } from '../../../../lib/incidents/problems/problems.ts'
 import { kindInfo } from '../../../../lib/incidents/problems/registry.ts'
 import { BOOT_FAULT } from '../../../../lib/incidents/problems/subjects/next-boot.ts'
@@ -60,7 +61,10 @@ rules('a warning about the host name joins the incident of the boot that has fai
   const sick = { id: 'sick', kind: 'node.sick', object, cause: 'name' }
   const scene = sceneOf(calmEvening(), { openOn: () => [warning], sinceOf: () => 1 })
   assert.equal(
-    withSickCauses([sick], scene).map(({ id, partOf }) => [id, partOf]),
+    buildCauseGraph([sick], linkSickNodes([sick], scene), scene).problems.map(({ id, partOf }) => [
+      id,
+      partOf,
+    ]),
     [
       ['sick', undefined],
       ['warning', 'sick'],

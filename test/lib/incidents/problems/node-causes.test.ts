@@ -8,7 +8,7 @@ import { END } from '../../../../lib/cluster/probes/command.ts'
 import { failedUnits } from '../../../../lib/cluster/probes/commands/failed-units.ts'
 import { bridgePorts } from '../../../../lib/cluster/proxmox/network/bridge-ports.ts'
 import { recoveryMessage } from '../../../../lib/incidents/alerts/incident-messages.ts'
-import { withSickCauses } from '../../../../lib/incidents/problems/causes/sick-nodes.ts'
+import { withCheckup } from '../../../../lib/incidents/problems/details/checkups.ts'
 import { lookForProblems } from '../../../../lib/incidents/problems/problems.ts'
 import { reasonLine } from '../../../../lib/incidents/problems/words.ts'
 import { type CheckedDemo, openCheckedDemo } from '../../../support/checked-demo.ts'
@@ -174,7 +174,7 @@ test('the alert about a pveproxy whose workers die quotes its log', () => {
   const line = "unable to open log file '/var/log/pveproxy/access.log' - Permission denied"
   const checkup = { faults: [{ cause: 'frozen', subject: 'pveproxy', line }] }
   const silent = { kind: 'node.api', object: 'node/pve', evidence: [reasonLine('no connection')] }
-  const [told] = withSickCauses([silent], sceneOf(calmEvening(), { probes: probed({ checkup }) }))
+  const told = withCheckup(silent, sceneOf(calmEvening(), { probes: probed({ checkup }) }))
   assert.match(recoveryMessage({ ...incidentOf('pve'), evidence: told.evidence }, []).text, line)
 })
 
