@@ -62,9 +62,11 @@ wake('status lists every node; a node without power is woken, and the command wa
       )
       const off = await statusWhen((rows) => rows.some((r) => r.power === 'off'))
       assert.is(off.code, 1)
-      const text = await run(['wake', 'status'], { env })
-      assert.is(text.code, 1)
-      assert.match(text.out, /^agent1 +offline +.* by bc:24:11/im)
+      // On this clock a busy machine makes a reading stale, and the power unknown until the next poll.
+      await until(async () => {
+        const { code, out } = await run(['wake', 'status'], { env })
+        return code === 1 && /^agent1 +offline +.* by bc:24:11/im.test(out)
+      }, 'the status shows agent1 as offline')
 
       const woken = await run(['wake', 'AGENT1', '--wait'], { env, clock: quick() })
       assert.is(woken.code, 0, woken.err)
