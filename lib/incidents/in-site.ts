@@ -25,3 +25,6 @@ export const asItsSiteSees = <P extends Problem>(problem: P): P => {
   if (site === undefined) return problem
   return withObject(problem, key, problem.name.replace(`${site}:`, '').replace(` (${site})`, ''))
 }
+
+export const idAsItsSiteSees = (id: string): string =>
+  id.replace(/ (\S+)/, (_, key) => ` ${splitKey(key).key}`)

@@ -18,7 +18,6 @@ import { isMachineKey } from '../cluster/state/machines.ts'
 import type { RecentUpdate } from '../cluster/state/past.ts'
 import { isAccepted } from './acknowledged.ts'
 import { findRepaired, listFailed, type MutableProblem } from './application-mutes.ts'
-import { type EndedRepair, listAwaitedChecks } from './application-parts.ts'
 import { type BackupFailures, createBackupFailures } from './backup-failures.ts'
 import { isOutageInMaintenance } from './check-maintenance.ts'
 import { diagnosisOf } from './diagnosis/evidence/collect.ts'
@@ -28,11 +27,12 @@ import { isUnderWork } from './diagnosis/scene.ts'
 import { isSeenBroken } from './diagnosis/suspects/updates.ts'
 import { explainMootEnd, followFailedChecks, isBack } from './ending.ts'
 import { followActions } from './follow-actions.ts'
-import { asItsSiteSees, problemIn } from './in-site.ts'
+import { asItsSiteSees, idAsItsSiteSees, problemIn } from './in-site.ts'
 import { createKeptNotes, type KeptNotes } from './kept-notes.ts'
 import { createMerger } from './merger.ts'
 import { createMutes, type Mutes } from './mutes.ts'
 import { type StepOf, withKeptWords, withNextStep } from './next-step.ts'
+import { listAwaitedChecks } from './problems/application.ts'
 import { findStoryEnd } from './problems/details/node-restart.ts'
 import { failedServiceOf } from './problems/failed-service.ts'
 import { disksIn, type FullDisk } from './problems/full-disks.ts'
@@ -46,6 +46,7 @@ import {
   identityOf,
   idIn,
   listReported,
+  listWithParts,
   nodeOf,
   openIn,
   readingsOf,
@@ -132,7 +133,8 @@ type WatchedJobs = {
   isRepairing(incident: number): boolean
   /** After a repair, the guest with this key may lack data. */
   mayLackData(machine: string): boolean
-  listEndedRepairs(): EndedRepair[]
+  /** The tries to repair a problem that have ended, with that time (ms). */
+  listEndedRepairs(): { incident: number; problem: string; endedAt: number }[]
 }
 
 export type PresentProblem = Problem & {
@@ -228,10 +230,19 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     isMuted: ({ kind, object }: Problem) => isOnHold({ kind, object: keyIn(watch.id, object) }),
     hasOwnRunbook: (problem: Problem) => hasOwnRunbook(problemIn(watch.id, problem, false)),
     isOwnRepair: (machine, change) => jobs?.isOwnRepair(keyIn(watch.id, machine), change) === true,
+    repairsOf: (id) => listRepairs(active().get(idIn(watch, id))),
     timeZone: options.timeZone,
     own: watch === watches[0] ? ownFailures() : [],
     ...readingsOf(watch),
   })
+
+  const listRepairs = (open: Incident | undefined): ReturnType<NonNullable<Scene['repairsOf']>> => {
+    if (!open) return []
+    const ended = (jobs?.listEndedRepairs() ?? []).filter(({ incident }) => incident === open.id)
+    return [...ended, ...(open.stage === 'acting' ? [{ problem: open.problem }] : [])].map(
+      (repair) => ({ ...repair, problem: idAsItsSiteSees(repair.problem) }),
+    )
+  }
 
   const ownFailures = (): OwnFailure[] => {
     const text = watches.find(({ broken }) => broken)?.broken
@@ -262,7 +273,9 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     }
     const isOwn = ({ object }: { object: string }): boolean => watchOf(object) === watch
     const listAwaited = (problem: Problem): string[] =>
-      active().has(problem.id) ? listAwaitedChecks(problem, look.problems, scene) : []
+      active().has(problem.id)
+        ? listAwaitedChecks({ ...problem, ...identityOf(problem) }, look.problems, scene)
+        : []
     const findSuccessor = (problem: Problem): string | undefined => {
       const checks = listAwaited(problem)
       const cause = look.problems.find(({ affected }) =>
@@ -272,8 +285,10 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     }
     const mayLackData = (problem: Problem): boolean => {
       if (!isServiceOutage(problem)) return false
-      const other = problem.outage?.diagnoses[0]?.errorIn?.machine
-      const machines = other ? [problem.object, keyIn(watch.id, other)] : [problem.object]
+      const others = [problem, ...(problem.parts ?? []).map((part) => part.problem)].flatMap(
+        ({ outage }) => outage?.diagnoses[0]?.errorIn?.machine ?? [],
+      )
+      const machines = [problem.object, ...others.map((other) => keyIn(watch.id, other))]
       return machines.some((machine) => jobs?.mayLackData(machine))
     }
     const seen: Parameters<typeof track>[1] = {
@@ -283,9 +298,11 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
             !(isKeyOf('guest', object) && watch.isCopy?.(Number(parseKey(object).ref))),
         )
         .map((problem) => problemIn(watch.id, problem, sites.length > 1))
-        .filter(isOwn),
+        .filter(isOwn)
+        .flatMap((problem) => merger.carryOn(watch, problem)),
       isOver: (problem) =>
         look.isOver(identityOf(problem)) &&
+        (problem.parts ?? []).every((part) => !part.isConfirmed || look.isOver(part.problem)) &&
         listAwaited(problem).length === 0 &&
         !mayLackData(problem),
       awaitsVerdict(problem) {
@@ -297,8 +314,6 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       },
     }
     watch.tracked = track(watch.tracked, seen, clock.now(), clock.monotonic()).tracked
-    const open = [...active().values()].filter(isOwn)
-    merger.joinApplications(watch, open, jobs?.listEndedRepairs() ?? [], scene)
     index = undefined
     protectedKeys = undefined
     for (const entry of watch.tracked.values())
@@ -311,7 +326,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     for (const { problem, phase } of [...watch.tracked.values()])
       if (phase === 'uncertain')
         merger.mergeIntoCause(watch, {
-          id: asItsSiteSees(problem).id,
+          id: idAsItsSiteSees(problem.id),
           partOf: findSuccessor(problem),
         })
     recheck(watch, clock.monotonic())
@@ -320,7 +335,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   /** Entries are changed in place, so the index stays valid. */
   const nameSteps = (entries: readonly Tracked[], stepOf: StepOf): void => {
     for (const entry of entries) {
-      if (entry.ledBy || (entry.phase !== 'present' && entry.phase !== 'uncertain')) continue
+      if (entry.phase !== 'present' && entry.phase !== 'uncertain') continue
       const { problem } = entry
       try {
         entry.problem = withNextStep(problem, active().get(problem.id), stepOf)
@@ -451,8 +466,8 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       return disk && { ...disk, subject: keyIn(watch.id, disk.subject) }
     },
     blamedUpdates: () =>
-      watches.flatMap(({ tracked }) =>
-        [...tracked.values()].flatMap(({ problem: { outage }, phase, since }) =>
+      watches.flatMap((watch) =>
+        listWithParts(watch).flatMap(({ problem: { outage }, phase, since }) =>
           phase === 'clearing' || !isSeenBroken(outage)
             ? []
             : listUpdates(outage?.suspects).map((one) => ({ ...one, failsSince: since })),

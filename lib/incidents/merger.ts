@@ -1,24 +1,13 @@
 /** Makes one incident of several: those of the parts of an application, and those of a problem and its cause. */
 import { messageOf } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
-import {
-  type EndedRepair,
-  type FailedApplication,
-  listFailedApplications,
-} from './application-parts.ts'
 import type { Problem } from './problems/problems.ts'
-import type { Scene } from './problems/types.ts'
 import type { Recorder } from './recorder.ts'
 import { idIn, type SiteWatch } from './site-watch.ts'
-import type { Incident } from './store.ts'
 
 export type Merger = {
-  joinApplications(
-    watch: SiteWatch,
-    open: readonly Incident[],
-    repairs: readonly EndedRepair[],
-    scene: Scene,
-  ): void
+  /** Lets the incident of an application go on with its present problem. Returns what is to be tracked. */
+  carryOn(watch: SiteWatch, problem: Problem): Problem[]
   mergeIntoCause(watch: SiteWatch, problem: Pick<Problem, 'id' | 'partOf'>): void
 }
 
@@ -32,26 +21,29 @@ type Options = {
 export const createMerger = ({ recorder, log, onMerge }: Options): Merger => {
   const { active } = recorder
 
-  /** An application has several incidents after an upgrade of Jarvis, or if its parts were not known to belong together. */
-  const join = ({ tracked }: SiteWatch, { lead, others, incidents }: FailedApplication): void => {
-    const { id } = lead.problem
-    const kept = incidents.find(({ problem }) => problem === id) ?? incidents[0]
+  const carryOn: Merger['carryOn'] = (watch, problem) => {
+    const { tracked } = watch
+    const { id, parts, replaces = [] } = problem
+    if (replaces.length === 0) return [problem]
+    const ids = [id, ...replaces.map((one) => idIn(watch, one))]
+    const entries = ids.flatMap((one) => tracked.get(one) ?? [])
+    // An application has several incidents if its parts were not known to belong together.
+    const [kept, ...surplus] = ids.flatMap((one) => active().get(one) ?? [])
     try {
-      if (kept && incidents.length > 1)
-        recorder.endAll((one) => one !== kept && incidents.includes(one), {
-          is: 'merged',
-          into: kept.id,
-        })
-      if (kept && kept.problem !== id) recorder.handOver(kept, lead.problem)
+      if (kept) recorder.endAll((one) => surplus.includes(one), { is: 'merged', into: kept.id })
+      if (kept && kept.problem !== id) recorder.handOver(kept, problem)
     } catch (error) {
       log.error('incidents: not joined', { problem: id, why: messageOf(error) })
-      return
+      return entries.map((entry) => entry.problem)
     }
-    tracked.set(id, lead)
-    for (const other of others) {
-      other.ledBy = id
-      if (other.phase === 'clearing' || other.problem.partOf) tracked.delete(other.problem.id)
-    }
+    const entry = entries.find(({ phase }) => phase !== 'pending') ?? entries[0]!
+    for (const one of ids) tracked.delete(one)
+    const { phase, phaseSince } = entry
+    tracked.set(
+      id,
+      entry.problem.id === id ? entry : { problem, phase, phaseSince, since: parts![0]!.since },
+    )
+    return [problem]
   }
 
   /** An action that is under way keeps its incident until it has ended. */
@@ -59,8 +51,13 @@ export const createMerger = ({ recorder, log, onMerge }: Options): Merger => {
     watch: SiteWatch,
     { id, partOf }: Pick<Problem, 'id' | 'partOf'>,
   ): void => {
-    const cause = partOf ? watch.tracked.get(idIn(watch, partOf)) : undefined
-    const whole = cause && active().get(cause.ledBy ?? cause.problem.id)
+    if (!partOf) return
+    const cause = [...watch.tracked.values()].find(
+      ({ problem }) =>
+        problem.id === idIn(watch, partOf) ||
+        problem.parts?.some((one) => one.problem.id === partOf),
+    )
+    const whole = cause && active().get(cause.problem.id)
     const part = whole && active().get(idIn(watch, id))
     // A wake-up proves itself, and takes longer than its alert waits.
     if (!part || part === whole || (part.stage === 'acting' && part.kind !== 'node.lost')) return
@@ -73,12 +70,5 @@ export const createMerger = ({ recorder, log, onMerge }: Options): Merger => {
     }
   }
 
-  return {
-    joinApplications(watch, open, repairs, scene) {
-      for (const entry of watch.tracked.values()) entry.ledBy = undefined
-      for (const one of listFailedApplications(watch.tracked, open, repairs, scene))
-        join(watch, one)
-    },
-    mergeIntoCause,
-  }
+  return { carryOn, mergeIntoCause }
 }

@@ -21,7 +21,7 @@ import { isAccepted } from './acknowledged.ts'
 import { findFault, isOfOtherService, isOnItsWay } from './diagnosis/same-fault.ts'
 import { causeOfEnd, mayHaveHelped, VERIFY_MS } from './ending.ts'
 import { downToo, type Problem, sentenceOf } from './problems/problems.ts'
-import { kindInfo } from './problems/registry.ts'
+import { hasLasted, kindInfo } from './problems/registry.ts'
 import { byUrgency } from './problems/urgency.ts'
 import { canEnd } from './related-actions.ts'
 import type { Incident, IncidentLogEntry, IncidentStore } from './store.ts'
@@ -210,8 +210,7 @@ export const createRecorder = (options: Options): Recorder => {
   const noteNewPart = ({ id }: Incident, { problem, phase, since }: Tracked): boolean => {
     const [told, name] = [toldParts.get(id), findFault(problem)?.service?.name]
     if (!told || told.has(name) || phase !== 'present') return false
-    const hasLasted = problem.isCertain || clock.now() - since >= kindInfo(problem.kind).opensAfter
-    if (!hasLasted || problem.isWaiting || isOnItsWay(problem)) return false
+    if (!hasLasted(problem, clock.now() - since) || isOnItsWay(problem)) return false
     told.add(name)
     return true
   }
@@ -227,7 +226,7 @@ export const createRecorder = (options: Options): Recorder => {
     const now = clock.now()
     const changes: Changes = { opened: [], changed: [], ended: [] }
     for (const [id, entry] of tracked) {
-      if (entry.phase === 'pending' || entry.ledBy) continue
+      if (entry.phase === 'pending') continue
       if (kindInfo(entry.problem.kind).isSeenLate) beginnings.set(id, entry.problem.since)
       const incident = active.get(id)
       if (!incident) {

@@ -14,6 +14,7 @@ import { readMark, WRITE_MARK } from '../cluster/state/last-known.ts'
 import { createOwnDisks, type OwnDisks } from '../cluster/state/own-disks.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { GuestEnds } from './guest-ends.ts'
+import { asItsSiteSees, problemIn } from './in-site.ts'
 import type { NodeBoots } from './node-boots.ts'
 import { failedServiceOf } from './problems/failed-service.ts'
 import { detailOf, type Problem } from './problems/problems.ts'
@@ -118,22 +119,52 @@ export const readingsOf = (watch: SiteWatch): Omit<Scene, 'now' | 'thresholds' |
   recentUpdates: watch.recentUpdates?.(),
   isWorkedOn: watch.isWorkedOn,
   isCopy: watch.isCopy,
-  sinceOf(id) {
-    const entry = openIn(watch, id)
-    return entry?.problem.since ?? entry?.since
-  },
-  seenAtOf: (id) => watch.tracked.get(idIn(watch, id))?.since,
-  severityOf: (id) => openIn(watch, id)?.problem.severity,
-  openOn: (kind, object) =>
-    [...watch.tracked.values()]
-      .filter(({ phase, problem }) => phase !== 'pending' && problem.kind === kind)
-      .map(({ problem }) => problem)
-      .filter((problem) => problem.object === keyIn(watch.id, object)),
+  ...recallProblems(watch),
 })
 
-/** The services of a guest that have an incident of their own, and so have to prove their recovery. */
+/** Lists the tracked problems, and each further part of an application as if it were one. */
+export const listWithParts = (watch: SiteWatch): Tracked[] =>
+  [...watch.tracked.values()].flatMap((entry) => [
+    entry,
+    ...(entry.problem.parts?.slice(1) ?? []).map(
+      ({ problem, since, isConfirmed }): Tracked => ({
+        problem: problemIn(watch.id, problem, false),
+        since,
+        phase: isConfirmed ? entry.phase : 'pending',
+        phaseSince: entry.phaseSince,
+      }),
+    ),
+  ])
+
+/** Rules ask for what they have found, whether that has an incident of its own or is a part of an application. */
+const recallProblems = (
+  watch: SiteWatch,
+): Pick<Scene, 'sinceOf' | 'seenAtOf' | 'severityOf' | 'openOn' | 'listKnown'> => {
+  const all = lazy(() => new Map(listWithParts(watch).map((one) => [one.problem.id, one])))
+  const findOpen = (id: string): Tracked | undefined => {
+    const entry = all().get(idIn(watch, id))
+    return entry?.phase === 'pending' ? undefined : entry
+  }
+  return {
+    sinceOf: (id) => findOpen(id)?.problem.since ?? findOpen(id)?.since,
+    seenAtOf: (id) => all().get(idIn(watch, id))?.since,
+    severityOf: (id) => findOpen(id)?.problem.severity,
+    openOn: (kind, object) =>
+      [...all().values()]
+        .filter(({ phase, problem }) => phase !== 'pending' && problem.kind === kind)
+        .map(({ problem }) => problem)
+        .filter((problem) => problem.object === keyIn(watch.id, object)),
+    listKnown: () =>
+      [...watch.tracked.values()].map(({ problem }) => ({
+        ...asItsSiteSees(problem),
+        ...identityOf(problem),
+      })),
+  }
+}
+
+/** The services of a guest that are reported, and so have to prove their recovery. */
 export const listReported = (watch: SiteWatch, key: string): ServiceOwner[] =>
-  [...watch.tracked.values()]
+  listWithParts(watch)
     .map(({ problem }) => problem)
     .filter(({ object }) => object === keyIn(watch.id, key))
     .flatMap((problem) => failedServiceOf(identityOf(problem)) ?? [])

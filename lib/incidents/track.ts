@@ -7,7 +7,7 @@ import { isKeyOf, keyOf } from '../base/keys.ts'
 import { keyIn, siteOfKey } from '../base/sites.ts'
 import { meaningOf } from './diagnosis/reasons.ts'
 import type { Problem } from './problems/problems.ts'
-import { kindInfo, type ProblemKind } from './problems/registry.ts'
+import { hasLasted, kindInfo, type ProblemKind } from './problems/registry.ts'
 import { byUrgency } from './problems/urgency.ts'
 
 /**
@@ -25,8 +25,6 @@ export type Tracked = {
   phaseSince: number
   /** While services come back: the problem as it was before. The incident ends with its words. */
   atWorst?: Problem | undefined
-  /** The id of the problem that has the incident of its application, if that is another one. */
-  ledBy?: string | undefined
 }
 
 export type TrackingProgress = {
@@ -76,8 +74,6 @@ const keep = (progress: TrackingProgress, before: Tracked | undefined, next: Tra
 
 const isSame = (a: Problem, b: Problem) => a.says === b.says && a.severity === b.severity
 
-const hasLasted = (since: number, ms: number, now: number) => now - since >= ms
-
 const whenSeen = (
   before: Tracked | undefined,
   problem: Problem,
@@ -87,9 +83,7 @@ const whenSeen = (
   const since = before && before.since <= now ? before.since : now
   const isOpen = before && before.phase !== 'pending'
   const pendingSince = Math.min(before?.phaseSince ?? monotonic, monotonic)
-  const counts =
-    problem.isCertain || hasLasted(pendingSince, kindInfo(problem.kind).opensAfter, monotonic)
-  const phase = isOpen || (counts && !problem.isWaiting) ? 'present' : 'pending'
+  const phase = isOpen || hasLasted(problem, monotonic - pendingSince) ? 'present' : 'pending'
   const phaseSince = before?.phase === phase ? pendingSince : monotonic
   const next: Tracked = { problem, phase, since, phaseSince }
   const atWorst = before?.atWorst ?? before?.problem
@@ -122,7 +116,7 @@ const whenMissing = (
   if (before.phase === 'clearing' && !isOver) return { ...before, phaseSince: now }
   const phase = isOver ? 'clearing' : 'uncertain'
   const phaseSince = before.phase === phase && before.phaseSince <= now ? before.phaseSince : now
-  if (isOver && hasLasted(phaseSince, wait, now)) return undefined
+  if (isOver && now - phaseSince >= wait) return undefined
   if (!isOver || !before.atWorst) return { ...before, phase, phaseSince }
   const { name, says, words, evidence, outage, recorded = outage } = before.atWorst
   return {
@@ -139,7 +133,7 @@ export const presentProblems = (
   isProtected: (object: string) => boolean = () => false,
 ): Tracked[] =>
   [...tracked.values()]
-    .filter(({ phase, ledBy }) => !ledBy && (phase === 'present' || phase === 'uncertain'))
+    .filter(({ phase }) => phase === 'present' || phase === 'uncertain')
     .map((entry) => ({ entry, rank: rankOf(entry.problem, isProtected) }))
     .sort(
       ({ entry: a, rank: rankOfA }, { entry: b, rank: rankOfB }) =>

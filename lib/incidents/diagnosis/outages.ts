@@ -4,7 +4,7 @@
  * 1. Evidence: evidence/examiner.ts looks into the guest, and evidence/collect.ts gathers all that is known.
  *    evidence/needed.ts follows a service to what it needs, and errors/ reads its log.
  * 2. Reason: diagnosis/ names a row of reasons.ts. The result is the record of record.ts.
- * 3. Suspects: suspects/ finds and ranks what has changed. It runs after lib/incidents/problems has merged what has one cause.
+ * 3. Suspects: suspects/ finds and ranks what has changed. It runs after lib/incidents/problems has linked causes and effects.
  * 4. Steps: decide.ts says of each repair in lib/incidents/repairs/ whether it runs now, at a time, on a click or never.
  */
 

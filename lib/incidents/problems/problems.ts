@@ -10,6 +10,7 @@ import { isKeyOf, parseKey } from '../../base/keys.ts'
 import { isServiceOutage } from '../../base/sentences/problem.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
 import { rewordForNode } from '../diagnosis/node-words.ts'
+import { findApplicationProblems } from './application.ts'
 import { traceChecks } from './causes/checks.ts'
 import { buildCauseGraph } from './causes/graph.ts'
 import { linkInGuests } from './causes/guests.ts'
@@ -73,11 +74,18 @@ export type Problem = Finding & {
   services?: number | undefined
   /** The id of the problem that explains it. Its open incident is merged into that one's. */
   partOf?: string | undefined
+  /** Those of a failed application. The problem tells of the first. */
+  parts?: readonly FailedPart[] | undefined
+  /** The ids that the problem of its application had until now. Their incident goes on with this one. */
+  replaces?: readonly string[] | undefined
   /** The record that its incident stores, where the problem keeps the words of an earlier reason. */
   recorded?: Finding['outage']
   /** Set by its incident, which also puts its text into `nextStep`. `advice`: what the rule had there. */
   step?: (NextStep & { advice: string | undefined }) | undefined
 }
+
+/** What is found of one unit, container or group of checks, in the names of its site. `since` is its first sighting (ms). */
+export type FailedPart = { problem: Problem; since: number; isConfirmed: boolean }
 
 type Identity = Pick<Problem, 'kind' | 'object' | 'detail'>
 
@@ -179,14 +187,17 @@ export const lookForProblems = (scene: Scene, all = rules): ProblemScan => {
     kindInfo(problem.kind)
       .worsensTo?.map((kind) => idOf(kind, problem))
       .find((id) => found.has(id)) ?? findBootFault(problem, merged, scene)
+  const isOver: ProblemScan['isOver'] = (problem) =>
+    canJudge(problem, scene) &&
+    isSeen(problem) &&
+    !successorOf(problem) &&
+    !awaitsSickNode(problem, scene) &&
+    !awaitsGuests(problem, scene)
   return {
-    problems: merged.toSorted(byUrgency),
-    isOver: (problem) =>
-      canJudge(problem, scene) &&
-      isSeen(problem) &&
-      !successorOf(problem) &&
-      !awaitsSickNode(problem, scene) &&
-      !awaitsGuests(problem, scene),
+    problems: attempt(() => findApplicationProblems(merged, isOver, scene), merged).toSorted(
+      byUrgency,
+    ),
+    isOver,
     successorOf,
     found: problems,
     broken,

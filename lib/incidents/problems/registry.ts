@@ -47,7 +47,7 @@ import { taskProblems } from './subjects/tasks.ts'
 import { updateProblems } from './subjects/updates.ts'
 import { vmStateProblems } from './subjects/vm-states.ts'
 import { sharedThresholds, type Threshold } from './thresholds.ts'
-import type { ProblemRule } from './types.ts'
+import type { Finding, ProblemRule } from './types.ts'
 
 /** The most important first: problems of one severity are listed in this order. */
 export const subjects = [
@@ -111,6 +111,12 @@ export const problemKinds: Readonly<Record<ProblemKind, Definition>> = Object.as
 export const kinds = Object.keys(problemKinds) as [ProblemKind, ...ProblemKind[]]
 
 export const kindInfo = (kind: ProblemKind): Definition => problemKinds[kind]
+
+/** Whether a problem that has been seen for this time (ms) counts. */
+export const hasLasted = (
+  { kind, isCertain, isWaiting }: { kind: ProblemKind } & Pick<Finding, 'isCertain' | 'isWaiting'>,
+  ms: number,
+): boolean => !isWaiting && (isCertain === true || ms >= kindInfo(kind).opensAfter)
 
 /** The name of the reading by which a problem is found. */
 export const topicOf = (kind: ProblemKind): string => {

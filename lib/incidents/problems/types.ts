@@ -21,6 +21,7 @@ import type { Upid, Vmid } from '../../cluster/proxmox/types.ts'
 import type { NodeBoot, RestoreTest, TaskReport } from '../../cluster/state/past.ts'
 import type { Outage } from '../diagnosis/record.ts'
 import type { OutageScene } from '../diagnosis/scene.ts'
+import type { Problem } from './problems.ts'
 import type { ThresholdValues } from './thresholds.ts'
 
 /** `info`: worth knowing, nobody is alerted. `crit`: something that should work does not. */
@@ -173,6 +174,10 @@ export type Scene<Own extends string = never> = OutageScene & {
   severityOf?: ((problem: string) => ProblemSeverity | undefined) | undefined
   /** The problems whose repair has steps left, as their rules last found them. They stay until it has ended. */
   unfinished?: readonly (Finding & { id: string; kind: string })[] | undefined
+  /** The problems of the last look, also those that do not count yet, and those that clear. */
+  listKnown?(): Problem[]
+  /** The repairs that the incident of the problem with this id has had, whichever part they were for. A running one has no end. */
+  repairsOf?(problem: string): { problem: string; endedAt?: number }[]
   /** Whether the object has had an incident of this kind that was still open at this time (ms), or later. */
   hadIncident?(kind: string, object: string, since: number): boolean
   /** Whether a hold covers the problem. */
