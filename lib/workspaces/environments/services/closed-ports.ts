@@ -131,7 +131,8 @@ rm -rf ${NODE_NFT}`
  * Takes the root of a container, the rules, the unit, and the node's nft with its libraries. The container chooses its
  * links and programs, so this writes as its root from within its tree, and runs nothing of it.
  */
-const WRITE_INTO_ROOT = String.raw`my ($root, $rules, $unit, @paths) = @ARGV;
+const WRITE_INTO_ROOT = String.raw`use Fcntl;
+my ($root, $rules, $unit, @paths) = @ARGV;
 my %copies = map {
   open my $file, "<:raw", $_ or die "$_: $!\n";
   local $/;
@@ -145,7 +146,7 @@ sub put {
   my ($path, $text, $mode) = @_;
   my $file;
   unlink "$path.new";
-  open $file, ">:raw", "$path.new" and print $file $text and close $file and chmod $mode, "$path.new"
+  sysopen $file, "$path.new", O_WRONLY | O_CREAT | O_EXCL, $mode and print $file $text and close $file
     and rename "$path.new", $path or die "$path: $!\n";
 }
 if (!-x "/usr/sbin/nft") {
@@ -164,25 +165,37 @@ for my $folder (map "${UNITS}/$_.wants", qw(${WANTED_BY})) {
 
 /**
  * A mount that fails keeps its lock, and a mounted container can be started (pve-container, PVE/CLI/pct.pm). So the
- * lock decides about the unmount, and the script looks again at its end whether the container runs.
+ * lock decides about the unmount, and the script looks again at its end whether the container runs. A file on the node
+ * tells a lock that a kill or a power cut has left from that of the owner. No child gets the descriptor of that folder.
  */
 const CLOSE_FROM_NODE = guestScript(
   'close-ports',
   `vmid=$1 rules=$2 unit=$3
 umask 022
 read_pid() { lxc-info -n "$vmid" -pH 2>/dev/null; }
-read_lock() { pct config "$vmid" | sed -n 's/^lock: //p'; }
-unmount() { [ "$(read_lock)" != mounted ] || pct unmount "$vmid"; }
+folder=/var/lib/lxc/$vmid
+mark=$folder/jarvis-mounted
+read_lock() { config=$(pct config "$vmid") && lock=$(printf '%s\\n' "$config" | sed -n 's/^lock: //p'); }
+unmount() {
+  [ -e "$mark" ] || return 0
+  read_lock && { [ "$lock" != mounted ] || pct unmount "$vmid"; } && rm "$mark"
+} 9<&-
+mkdir -p "$folder" && exec 9<"$folder" || exit
+flock -n 9 || { echo 'An earlier try is still running.' >&2; exit 1; }
+unmount || exit
 pid=$(read_pid)
 root=/proc/$pid/root
 if [ -z "$pid" ]; then
-  [ -z "$(read_lock)" ] || { echo 'The container is locked.' >&2; exit 1; }
+  read_lock || exit
+  [ -z "$lock" ] || { echo 'The container is locked.' >&2; exit 1; }
   trap '' HUP PIPE; trap 'exit 1' INT TERM; trap unmount EXIT
-  pct mount "$vmid" >/dev/null || exit
-  root=/var/lib/lxc/$vmid/rootfs
+  touch "$mark" && sync "$mark" && pct mount "$vmid" >/dev/null 9<&- || exit
+  root=$folder/rootfs
 fi
 { nft=$(command -v nft) && echo "$nft" && ldd "$nft" | grep -o '/[^ ]*'; } |
-  timeout -k 5 30 xargs perl -e "$4" "$root" "$rules" "$unit" || exit
+  timeout -k 5 30 xargs perl -e "$4" "$root" "$rules" "$unit" 9<&- || exit
+unmount || exit
+trap - EXIT; exec 9<&-
 pid=$(read_pid)
 if [ -n "$pid" ]; then
   printf '%s\\n' "$rules" | nsenter -t "$pid" -n nft -f - || exit

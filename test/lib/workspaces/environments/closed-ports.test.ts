@@ -62,7 +62,8 @@ mkdir -p $root/etc/systemd/system $root/usr/local/lib; : >/run/config; : >/run/p
 cp -L --parents /bin/sh /usr/bin/env $(ldd /bin/sh | grep -o '/[^ ]*') $root; chown -R 100000:100000 $root
 cd /usr/local/sbin
 echo 'cat /run/pid' >lxc-info; echo : >lxc-attach
-echo 'case $1 in config) cat /run/config ;; mount) echo "lock: mounted" >/run/config; [ ! -e /run/broken ] ;; unmount) : >/run/config ;; esac' >pct
+echo 'case $1 in config) cat /run/config ;; mount) echo "lock: mounted" >/run/config; [ ! -e /run/fatal ] || kill -9 $PPID; [ ! -e /run/broken ] ;;
+  unmount) [ ! -e /run/busy ] && : >/run/config ;; esac' >pct
 sed -i '1i #!/bin/sh' ./*; chmod +x ./*
 close() { sh -c "$SCRIPT" sh 100 "$RULES" "$UNIT" "$WRITER" 2>&1 || echo failed; }
 visit() { list_open 192.168.77.1 ip netns exec visitor; }`
@@ -105,6 +106,27 @@ test("a mount that fails leaves no lock, and the owner's own mount stays", () =>
   const lines = runOnNode(`: >/run/broken; close; cat /run/config; rm /run/broken
     echo 'lock: mounted' >/run/config; close; cat /run/config`)
   assert.equal(lines, ['failed', 'The container is locked.', 'failed', 'lock: mounted'])
+})
+
+test('the next try removes the lock that a kill has left, also if the container runs by then', () => {
+  const lines = runOnNode(`die() { : >/run/fatal; close >/dev/null 2>&1; rm /run/fatal; cat /run/config; }
+    die; close; cat /run/config
+    die; echo $$ >/run/pid; echo 'exit 1' >perl; chmod +x perl; close; cat /run/config
+    : >/run/pid; echo 'lock: mounted' >/run/config; close`)
+  const [left, owners] = ['lock: mounted', ['The container is locked.', 'failed']]
+  assert.equal(lines, [left, 'end', left, 'failed', ...owners])
+})
+
+test('an unmount that fails is no success, so a later try makes up for it', () => {
+  const lines = runOnNode(': >/run/busy; close; rm /run/busy; close; cat /run/config')
+  assert.equal(lines, ['failed', 'end'])
+})
+
+test('a link in the place of a new file is not followed', () => {
+  const lines = runOnNode(`echo mine >$root/other; chown 100000 $root/other
+    chown 0 $root/etc; ln -s /other $root/etc/jarvis-ports.nft.new
+    close | tail -n 1; head -n 1 $root/other`)
+  assert.equal(lines, ['failed', 'mine'])
 })
 
 test.run()
