@@ -283,6 +283,6 @@ export type OpenEnvironment = {
   name: string
   vmid: Vmid
   ports: readonly string[]
-  /** How Jarvis' newest try to close them has ended. `isLast`: he does not try again. */
-  failure?: { text: string; isLast: boolean } | undefined
+  /** How Jarvis' newest try to close them has ended. */
+  failure?: { text: string } | undefined
 }

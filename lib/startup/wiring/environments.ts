@@ -74,7 +74,7 @@ export const listOpenEnvironments = (db: Db, { cluster }: Site): Scene['openEnvi
       if (!cluster.guest(vmid)?.tags.includes(OWN_TAG)) return []
       const jobs = createJobStore(db).list({ kind: CLOSING_JOB, target: targetOf(name) })
       const tries = listFailedTries(environment, jobs)
-      const failure = tries[0] && { text: tries[0].text ?? '', isLast: false }
+      const failure = tries[0] && { text: tries[0].text ?? '' }
       return { name, vmid, ports, failure }
     })
 

@@ -15,7 +15,7 @@ const openPorts = guestRule((guest, { openEnvironments = [] }) => {
   const { name, ports, failure } = environment
   const [noun, them] = ports.length === 1 ? ['port', 'it'] : ['the ports', 'them']
   const why = failure
-    ? `Jarvis could not close ${noun} ${list(ports)}, and ${failure.isLast ? 'has given up' : 'will try again'}. ${withStop(failure.text)}`
+    ? `Jarvis could not close ${noun} ${list(ports)}, and will try again. ${withStop(failure.text)}`
     : `Jarvis has not closed ${noun} ${list(ports)} to the network.`
   return {
     says: 'can be reached around its login',
@@ -32,7 +32,7 @@ const openPorts = guestRule((guest, { openEnvironments = [] }) => {
 })
 
 const applyByHand: Reasoned = ({ detail }) => ({
-  why: 'Jarvis closes the ports by himself only while the environment runs, and as far as its file and your settings allow.',
+  why: 'Jarvis closes the ports by himself only as far as its file and your settings allow.',
   commands: [['Apply its file', sh`jarvis environments apply ${detail}`]],
   on: JARVIS_HOST,
   tab: undefined,
