@@ -11,7 +11,7 @@ import { ipOf } from '../world/new-guests.ts'
 import { inGuest } from '../world/place.ts'
 import type { World } from '../world/world.ts'
 import type { DiskName, MachineKind } from './containers.ts'
-import { connectToPort } from './played-ports.ts'
+import { connectToPort, listLostPorts } from './played-ports.ts'
 import { createPlayedScripts, type PlayedScripts } from './played-scripts.ts'
 
 type Options = {
@@ -23,6 +23,7 @@ type Options = {
 }
 type Disk = { hostKey: string; publicKey: string; scripts: PlayedScripts }
 
+const LOOKS = /^# jarvis(?: read-ports|: look for use)\n/
 const APT_WITHOUT_DNS = 'echo Temporary failure resolving the mirror\nexit 100\n'
 
 export const playedContainers = async (options: Options): Promise<MachineKind> => {
@@ -50,11 +51,16 @@ export const playedContainers = async (options: Options): Promise<MachineKind> =
       const address = ipOf(guest.vmid)
       const scripts: PlayedScripts = {
         ...disk.scripts,
-        answer: (words, input) =>
-          disk.scripts.answer(words, async () => {
+        async answer(words, input) {
+          const [, , script = '', , ...args] = words
+          if (guest.failsLooks && LOOKS.test(script)) return { out: '', code: 124 }
+          if (script.startsWith('# jarvis read-ports\n'))
+            return { out: listLostPorts(guest, args), code: 0 }
+          return disk.scripts.answer(words, async () => {
             const text = await input()
             return guest.lacksDns && text.includes('apt-get') ? text + APT_WITHOUT_DNS : text
-          }),
+          })
+        },
       }
       const server = await openSshServer({
         hostKey: disk.hostKey,

@@ -42,6 +42,7 @@ const closePorts: Script = ([vmid = ''], _, world) => {
   if (!guest) return failure(`Configuration file for ${vmid} does not exist`)
   if (guest.nodeLacksNft) return failure('Neither the container nor its node has nftables.')
   guest.closedFromNode = guest.states.at(-1)?.status
+  guest.hasLostRules = false
   return lines('end')
 }
 

@@ -251,6 +251,10 @@ export type Guest = {
   lacksDns?: boolean
   /** Its node cannot close its ports. */
   nodeLacksNft?: boolean
+  /** No rule is loaded in a played container, until its node closes its ports. */
+  hasLostRules?: boolean
+  /** Over its own SSH, a played container tells neither its rules nor who uses it. */
+  failsLooks?: boolean
   /** Its status when its node last closed its ports. */
   closedFromNode?: string | undefined
   /** Open ports of a played container → ports on 127.0.0.1. Undefined: all show a demo page. */

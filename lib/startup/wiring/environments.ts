@@ -16,6 +16,7 @@ import { listOpenPorts } from '../../workspaces/environments/services/closed-por
 import {
   CLOSING_JOB,
   describeClosing,
+  isRepeatedClosing,
   listFailedTries,
 } from '../../workspaces/environments/services/closing.ts'
 import type { Needs } from './services.ts'
@@ -54,7 +55,9 @@ export const openEnvironments = (connected: ForEnvironments, onStop: OnStop) => 
   onStop(
     connected.bus.on('job.ended', ({ kind, target, state }) => {
       if (kind !== CLOSING_JOB || state !== 'done') return
-      const input = jobs.latestOn(kind, target)[0]!.input as ApplyInput
+      const closings = jobs.latestOn(kind, target)
+      if (isRepeatedClosing(closings)) return
+      const input = closings[0]!.input as ApplyInput
       const url = connected.alerts.link(paths.environment(input.settings.name))
       connected.alerts.tell({ ...describeClosing(input), url })
     }),

@@ -21,6 +21,7 @@ import type { BackupVolume } from './build/destroy-steps.ts'
 import { type FoundContainer, findContainer, wasReplaced } from './build/find-container.ts'
 import { findUse } from './build/find-use.ts'
 import { environmentHosts } from './build/hosts.ts'
+import { measurePorts } from './build/measure-ports.ts'
 import { createPinHostKey } from './build/pin-host-key.ts'
 import { type BuildPlan, planBuild } from './build/plan.ts'
 import type { ResetInput } from './build/power-steps.ts'
@@ -269,10 +270,11 @@ export const createEnvironments = (options: EnvironmentsOptions): Environments =
       list: store.list,
       canClose: (environment) => !openJob(environment) && !planClosing(environment).whyNot,
       isRunning: (environment) => isRunning(environment) === true,
-      isInUse: (environment) =>
-        findUse(shell, hostNameOf(environment)).then(
-          ({ now }) => now.length > 0,
-          () => false,
+      isInUse: async (environment) =>
+        (await findUse(shell, hostNameOf(environment))).now.length > 0,
+      measure: (environment) =>
+        measurePorts(services, environment, () =>
+          openJob(environment) ? undefined : (lastJob(environment)?.id ?? 0),
         ),
       jobsOf: ({ name }) => jobs.latestOn(CLOSING_JOB, targetOf(name)),
     }),

@@ -138,6 +138,15 @@ test('a start waits for the closing, and an apply and a reset close before they 
   }
 })
 
+test('a copy has its rules before its first boot', async () => {
+  for (const name of ['original', 'twin']) {
+    put(name, { provision: { packages: ['jq'] }, ...serving('login') })
+    await finish('environment_create', name, { file: name })
+  }
+  assert.is(guestOf('original').closedFromNode, undefined)
+  assert.is(guestOf('twin').closedFromNode, 'stopped')
+})
+
 test('either the node or the container is enough to close them', async () => {
   for (const [name, fault] of Object.entries({ nodns: 'lacksDns', nonft: 'nodeLacksNft' })) {
     await build(name)
@@ -192,6 +201,30 @@ test('after three failures it shuts the environment down and says why, and its t
     [settingsOf('offline').closed_ports, statusOf('offline')],
     [{ 3000: 'login' }, 'stopped'],
   )
+})
+
+test('rules that a restore has taken away are found missing and loaded again, with one message', async () => {
+  put('restored', serving('login'))
+  await finish('environment_create', 'restored', { file: 'restored' })
+  await stage.pass(minutes(2))
+  assert.equal(triesOf('restored'), [])
+  for (const failsLooks of [false, true]) {
+    Object.assign(guestOf('restored'), { hasLostRules: true, failsLooks })
+    await stage.pass(minutes(failsLooks ? 7 : 2))
+    assert.is(guestOf('restored').hasLostRules, false)
+    assert.equal(settingsOf('restored').closed_ports, { 3000: 'login' })
+  }
+  assert.is(triesOf('restored').length, 2)
+  assert.is(told.filter(({ subject }) => subject.endsWith('of restored')).length, 1)
+})
+
+test('an environment that does not tell whether it is in use keeps running, with its warning', async () => {
+  await build('mute')
+  Object.assign(guestOf('mute'), { lacksDns: true, nodeLacksNft: true, failsLooks: true })
+  leaveOpen('mute', 'login')
+  await stage.pass(minutes(30))
+  assert.equal([triesOf('mute').length, statusOf('mute')], [3, 'running'])
+  assert.ok(warningOf('mute'))
 })
 
 test.run()

@@ -210,3 +210,30 @@ export const buildNodeClosing = (vmid: number, ports: ClosedPorts): ScriptCall =
   args: [String(vmid), writeRules(ports), UNIT_TEXT, WRITE_INTO_ROOT],
   timeoutMs: seconds(90),
 })
+
+/**
+ * Takes `PORT:WHO` for each recorded port, and prints `open PORT` if no loaded rule closes it that far. It has no answer
+ * while the boot has yet to load the rules, or if nft crashes.
+ */
+const READ_PORTS = guestScript(
+  'read-ports',
+  `PATH=$PATH:${NODE_NFT}
+[ "$(systemctl is-system-running 2>/dev/null)" != initializing ] || exit 1
+rules=$(nft -nn list chain inet jarvis services 2>/dev/null)
+[ $? -le 127 ] || exit 1
+for one; do
+  drops=$(echo "$rules" | grep "tcp dport \${one%:*} .* drop$")
+  [ "\${one#*:}" = lan ] || drops=$(echo "$drops" | grep -v saddr)
+  [ -n "$drops" ] || echo "open \${one%:*}"
+done
+echo end`,
+)
+
+/** The script runs in the container, and changes nothing. */
+export const buildPortReading = (
+  ports: ClosedPorts,
+): Required<Pick<ScriptCall, 'script' | 'args' | 'timeoutMs'>> => ({
+  script: READ_PORTS,
+  args: Object.entries(ports).map(([port, who]) => `${port}:${who}`),
+  timeoutMs: seconds(15),
+})

@@ -11,7 +11,7 @@ import type { Log } from '../../../base/log.ts'
 import type { AlertMessage } from '../../../incidents/alerts/types.ts'
 import type { ApplyInput } from '../build/apply-steps.ts'
 import type { Environment } from '../build/store.ts'
-import { describePorts, listOpenPorts } from './closed-ports.ts'
+import { describePorts, hasClosedPorts, listOpenPorts } from './closed-ports.ts'
 
 export const CLOSING_JOB = 'environment-close-ports'
 /** An environment that runs is shut down after this many failures. */
@@ -20,6 +20,8 @@ const TRIES_BEFORE_STOP = 3
 const [FIRST_PAUSE_MS, LONGEST_PAUSE_MS] = [minutes(5), hours(6)]
 /** Each refusal is written to the audit log, so a call is not repeated every minute. */
 const CALL_EVERY_MS = minutes(5)
+/** A visit through Jarvis shows as no connection in the container, so it counts as use for this long. */
+const VISIT_LASTS_MS = minutes(10)
 
 export type ClosingInput = ApplyInput & { wasRunning: boolean }
 
@@ -37,8 +39,10 @@ export type ClosingOptions = {
   /** No job works on it, and its file leaves a port to close. */
   canClose(environment: Environment): boolean
   isRunning(environment: Environment): boolean
-  /** A shutdown would end a terminal, an agent or a connection. */
+  /** A shutdown would end a terminal, an agent or a connection. Throws if the container does not tell. */
   isInUse(environment: Environment): Promise<boolean>
+  /** Reads the loaded rules, and records each port that they leave open. */
+  measure(environment: Environment): Promise<void>
   jobsOf(environment: Environment): readonly Job[]
 }
 
@@ -58,7 +62,7 @@ export type Closing = {
 
 /** A start or a stop offers another way to close, so the tries begin anew. */
 export const createClosing = (options: ClosingOptions): Closing => {
-  const { clock, log, list, canClose, isRunning, isInUse, jobsOf } = options
+  const { clock, log, list, canClose, isRunning, isInUse, measure, jobsOf } = options
   const calledAt = new Map<string, number>()
 
   const listPresentTries = (environment: Environment): Job[] => {
@@ -75,16 +79,27 @@ export const createClosing = (options: ClosingOptions): Closing => {
   }
 
   const follow = async (environment: Environment, actions: ClosingActions): Promise<void> => {
-    const { name } = environment
+    const { name, usedAt = 0 } = environment
     const tries = listPresentTries(environment)
     if (!isPausing(tries)) return void (await actions.close(name))
     if (!isRunning(environment) || tries.length < TRIES_BEFORE_STOP) return
+    if (isWithin(usedAt, VISIT_LASTS_MS, clock.now())) return
     if (!(await isInUse(environment)) && (await actions.shutDown(name)))
       actions.tell(describeShutdown(environment, tries[0]!), name)
   }
 
+  const measureAll = (): Promise<unknown> => {
+    const running = list().filter((one) => hasClosedPorts(one.settings) && isRunning(one))
+    const logFailure = (name: string, thrown: unknown): void =>
+      log.debug('environments: cannot read ports', { name, reason: errorText(toAppError(thrown)) })
+    return Promise.all(
+      running.map((one) => measure(one).catch((thrown) => logFailure(one.name, thrown))),
+    )
+  }
+
   return {
     async check(actions) {
+      await measureAll()
       for (const environment of list()) {
         const { id, name, settings } = environment
         const key = `${id} ${isRunning(environment)}`
@@ -117,6 +132,20 @@ const describeShutdown = ({ name, settings }: Environment, { text }: Job): Alert
     .filter(Boolean)
     .join(' '),
 })
+
+/** Takes the closing jobs, the newest first. Something in a container may delete the rules again and again, which is told only once. */
+export const isRepeatedClosing = ([newest, ...earlier]: readonly Job[]): boolean => {
+  const identify = ({ input }: Job): string => {
+    const { id, settings } = input as ApplyInput
+    return JSON.stringify([id, settings.closed_ports])
+  }
+  return earlier.some(
+    (job) =>
+      job.state === 'done' &&
+      identify(job) === identify(newest!) &&
+      isWithin(job.endedAt!, hours(24), newest!.endedAt!),
+  )
+}
 
 /** The message after a closing job that has succeeded. */
 export const describeClosing = ({ before, settings }: ApplyInput): AlertMessage => {

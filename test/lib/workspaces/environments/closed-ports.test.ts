@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process'
 import * as assert from 'uvu/assert'
 import {
   buildNodeClosing,
+  buildPortReading,
   findPortsToClose,
   OPENING_SCRIPT,
   writeClosingScript,
@@ -52,6 +53,28 @@ test('a service on all addresses is reached only from its container, also after 
   })
   const [all, lan] = ['3000 3001 3002', '3001 3002']
   assert.equal(stdout.trim().split('\n'), [all, lan, '3002', all, lan, all], stderr)
+})
+
+test('the reading finds each port that the loaded rules leave open', () => {
+  const ports = findPortsToClose(services)
+  const { script, args } = buildPortReading(ports)
+  const steps = `look() { echo $(sh -c "$READ" sh ${args.join(' ')}); }
+    look; sh -c "$CLOSE"; look; sh -c "$OLDER"; look; nft flush ruleset; look
+    mount -t tmpfs none /usr/local/sbin; cd /usr/local/sbin
+    echo 'echo initializing' >systemctl; chmod +x systemctl; look
+    mv systemctl nft; echo 'exit 139' >nft; look; echo last`
+  const { stdout, stderr } = spawnSync('unshare', ['-nm', 'sh', '-c', NETWORK, 'sh', steps], {
+    encoding: 'utf8',
+    env: {
+      ...process.env,
+      READ: script,
+      CLOSE: writeClosingScript(ports),
+      OLDER: writeClosingScript({ 3000: 'lan', 3001: 'login', 30000: 'login' }),
+    },
+  })
+  const both = 'open 3000 open 3001 end'
+  const expected = [both, 'end', 'open 3000 end', both, '', '', 'last']
+  assert.equal(stdout.trim().split('\n'), expected, stderr)
 })
 
 /** Container 100 has a shell and no nftables, and belongs to user 100000. Only the programs of Proxmox and LXC are played. */
@@ -109,7 +132,8 @@ test("a mount that fails leaves no lock, and the owner's own mount stays", () =>
 })
 
 test('the next try removes the lock that a kill has left, also if the container runs by then', () => {
-  const lines = runOnNode(`die() { : >/run/fatal; close >/dev/null 2>&1; rm /run/fatal; cat /run/config; }
+  const lines =
+    runOnNode(`die() { : >/run/fatal; close >/dev/null 2>&1; rm /run/fatal; cat /run/config; }
     die; close; cat /run/config
     die; echo $$ >/run/pid; echo 'exit 1' >perl; chmod +x perl; close; cat /run/config
     : >/run/pid; echo 'lock: mounted' >/run/config; close`)

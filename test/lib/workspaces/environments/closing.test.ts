@@ -1,20 +1,27 @@
 /** An environment whose ports cannot be closed is shut down only if that ends nobody's work. */
 import * as assert from 'uvu/assert'
+import { hours, minutes } from '../../../../lib/base/clock.ts'
 import { createClosing } from '../../../../lib/workspaces/environments/services/closing.ts'
 import { suite } from '../../../support/uvu.ts'
 
 const test = suite('the shutdown after failed closings')
 
-const listCalls = async ({ isInUse = false, mayShutDown = true }): Promise<string[]> => {
+const NOW = hours(1)
+
+const listCalls = async ({
+  isInUse = async (): Promise<boolean> => false,
+  usedAt = 0,
+  mayShutDown = true,
+}): Promise<string[]> => {
   const calls: string[] = []
   const settings = { services: [{ port: 3000, expose: 'login' }] }
-  const failure = { state: 'failed', endedAt: 1, input: { id: 'a', wasRunning: true } }
+  const failure = { state: 'failed', endedAt: NOW, input: { id: 'a', wasRunning: true } }
   await createClosing({
-    clock: { now: () => 2, monotonic: () => 0 },
-    list: () => [{ id: 'a', name: 'a', settings }],
+    clock: { now: () => NOW, monotonic: () => 0 },
+    list: () => [{ id: 'a', name: 'a', settings, usedAt }],
     canClose: () => true,
     isRunning: () => true,
-    isInUse: async () => isInUse,
+    isInUse,
     jobsOf: () => [failure, failure, failure],
   }).check({
     mayClose: async () => true,
@@ -26,8 +33,12 @@ const listCalls = async ({ isInUse = false, mayShutDown = true }): Promise<strin
 
 test('it waits for people and agents, and is not announced if the policy refuses it', async () => {
   assert.equal(await listCalls({}), ['shutDown', 'tell'])
-  assert.equal(await listCalls({ isInUse: true }), [])
+  assert.equal(await listCalls({ isInUse: async () => true }), [])
   assert.equal(await listCalls({ mayShutDown: false }), ['shutDown'])
+})
+
+test('it waits for somebody who uses a service through Jarvis', async () => {
+  assert.equal(await listCalls({ usedAt: NOW - minutes(2) }), [])
 })
 
 test.run()
