@@ -222,7 +222,7 @@ test('an environment that does not tell whether it is in use keeps running, with
   await build('mute')
   Object.assign(guestOf('mute'), { lacksDns: true, nodeLacksNft: true, failsLooks: true })
   leaveOpen('mute', 'login')
-  await stage.pass(minutes(30))
+  await stage.pass(minutes(40))
   assert.equal([triesOf('mute').length, statusOf('mute')], [3, 'running'])
   assert.ok(warningOf('mute'))
 })
