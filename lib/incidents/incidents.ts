@@ -212,6 +212,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   }
   const merger = createMerger({
     recorder,
+    clock,
     log,
     onMerge() {
       index = undefined

@@ -1,4 +1,5 @@
 /** Makes one incident of several: those of the parts of an application, and those of a problem and its cause. */
+import type { Clock } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
 import type { Problem } from './problems/problems.ts'
@@ -13,12 +14,13 @@ export type Merger = {
 
 type Options = {
   recorder: Pick<Recorder, 'active' | 'endAll' | 'handOver'>
+  clock: Pick<Clock, 'now' | 'monotonic'>
   log: Log
   /** A problem has been merged into its cause, and is no longer tracked. */
   onMerge(): void
 }
 
-export const createMerger = ({ recorder, log, onMerge }: Options): Merger => {
+export const createMerger = ({ recorder, clock, log, onMerge }: Options): Merger => {
   const { active } = recorder
 
   const carryOn: Merger['carryOn'] = (watch, problem) => {
@@ -34,15 +36,16 @@ export const createMerger = ({ recorder, log, onMerge }: Options): Merger => {
       if (kept && kept.problem !== id) recorder.handOver(kept, problem)
     } catch (error) {
       log.error('incidents: not joined', { problem: id, why: messageOf(error) })
-      return entries.map((entry) => entry.problem)
+      // Pages show the new problem meanwhile, and the former one must not count as resolved.
+      return [problem, ...entries.map((one) => one.problem).filter((one) => one.id !== id)]
     }
     const entry = entries.find(({ phase }) => phase !== 'pending') ?? entries[0]!
     for (const one of ids) tracked.delete(one)
-    const { phase, phaseSince } = entry
-    tracked.set(
-      id,
-      entry.problem.id === id ? entry : { problem, phase, phaseSince, since: parts![0]!.since },
-    )
+    const [{ phase }, { since }] = [entry, parts![0]!]
+    // Until the application is reported, each part waits for its own confirmation.
+    const phaseSince =
+      phase === 'pending' ? clock.monotonic() - (clock.now() - since) : entry.phaseSince
+    tracked.set(id, entry.problem.id === id ? entry : { problem, phase, phaseSince, since })
     return [problem]
   }
 
@@ -52,11 +55,11 @@ export const createMerger = ({ recorder, log, onMerge }: Options): Merger => {
     { id, partOf }: Pick<Problem, 'id' | 'partOf'>,
   ): void => {
     if (!partOf) return
-    const cause = [...watch.tracked.values()].find(
-      ({ problem }) =>
-        problem.id === idIn(watch, partOf) ||
+    const cause =
+      watch.tracked.get(idIn(watch, partOf)) ??
+      [...watch.tracked.values()].find(({ problem }) =>
         problem.parts?.some((one) => one.problem.id === partOf),
-    )
+      )
     const whole = cause && active().get(cause.problem.id)
     const part = whole && active().get(idIn(watch, id))
     // A wake-up proves itself, and takes longer than its alert waits.

@@ -139,7 +139,7 @@ const findProblem = (
   scene: Scene,
 ): Problem => {
   const failing = found.map((problem): FailedPart => {
-    const since = scene.seenAtOf?.(problem.id) ?? scene.now
+    const since = Math.min(scene.seenAtOf?.(problem.id) ?? Infinity, scene.now)
     const isConfirmed = isOpen(scene, problem.id) || hasLasted(problem, scene.now - since)
     return { problem, since, isConfirmed }
   })

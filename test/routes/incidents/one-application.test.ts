@@ -183,6 +183,22 @@ test('the open incidents that an earlier release has left of one application bec
   assert.is(evidence.find(({ label }) => label === 'Also failing').value, 'shop-worker-1')
 })
 
+test('a new outage is shown although its incident cannot be handed over', async () => {
+  const t = await openShop(1)
+  t.part('worker').crashes = true
+  await t.until(() => t.alerts().length > 0, minutes(15))
+  for (const write of ['UPDATE', 'INSERT'])
+    t.stage.db.run(
+      `CREATE TRIGGER no_${write} BEFORE ${write} ON incidents BEGIN SELECT RAISE(FAIL, 'disk is full'); END`,
+    )
+  t.part('worker').crashes = false
+  t.part('web').conduct = { answers: 500 }
+  await t.until(() => t.stage.incidents.problems().some(({ kind }) => kind === 'check.down'))
+  for (const write of ['UPDATE', 'INSERT']) t.stage.db.run(`DROP TRIGGER no_${write}`)
+  await t.stage.pass(minutes(2))
+  assert.equal([t.incidents().map(({ kind }) => kind), t.ended()], [['check.down'], []])
+})
+
 test('another application of the guest has its own incident', async () => {
   const t = await openShop(1)
   t.crash('web')

@@ -37,6 +37,7 @@ export const buildCauseGraph = (
   links: readonly CauseLink[],
   scene: Scene,
 ): CauseGraph => {
+  const byId = new Map(problems.map((problem) => [problem.id, problem]))
   const causeOf = new Map<string, string>()
   const rootOf = (id: string): string => (causeOf.has(id) ? rootOf(causeOf.get(id)!) : id)
   const hasIncident = ({ id }: CauseRef): boolean => scene.sinceOf?.(id) !== undefined
@@ -46,10 +47,13 @@ export const buildCauseGraph = (
     const heard = link.causes.filter((one) => link.areSymptoms || !scene.isMuted?.(one))
     const free = heard.filter(({ id }) => !causeOf.has(id))
     const cause = free.find(hasIncident) ?? free[0] ?? heard[0]
-    if (!cause) return []
+    // An incident whose problem is not found cannot name what is down, so it hides only single readings.
+    const isAbsent = !cause || !byId.has(rootOf(cause.id))
+    if (!cause || (isAbsent && isProblem(cause))) return []
     const effects = [...heard.filter(isProblem), ...link.effects].filter((effect) => {
       // Problems that would explain each other keep the link that came first.
       if (causeOf.has(effect.id) || effect.id === rootOf(cause.id)) return false
+      if (isAbsent && [...causeOf.values()].includes(effect.id)) return false
       // What is muted must not alarm through its cause, and a runbook of the owner needs an incident to run for.
       if (!link.areSymptoms && (scene.isMuted?.(effect) || scene.hasOwnRunbook?.(effect)))
         return false
@@ -59,7 +63,6 @@ export const buildCauseGraph = (
     return { link, cause, effects }
   })
 
-  const byId = new Map(problems.map((problem) => [problem.id, problem]))
   for (const { link, cause, effects } of taken) {
     const root = byId.get(rootOf(cause.id))
     if (root && (effects.length > 0 || root.id === cause.id)) {

@@ -1,7 +1,10 @@
 /** The one problem of a failed application, from its parts. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { seconds } from '../../../../lib/base/clock.ts'
+import { createMerger } from '../../../../lib/incidents/merger.ts'
 import { findApplicationProblems } from '../../../../lib/incidents/problems/application.ts'
+import { track } from '../../../../lib/incidents/track.ts'
 
 const test = suite('the problem of an application')
 
@@ -55,6 +58,24 @@ test('a part that cannot be seen stays until it has proved its recovery', () => 
   const [unproven] = find([loop('web')], { before, isOver: () => false })
   assert.equal([partsOf(unproven), unproven.replaces], [['web', 'db'], [before[0].id]])
   assert.equal(partsOf(find([loop('web')], { before })[0]), ['web'])
+})
+
+test('a part waits for its own confirmation, however long another one has waited', () => {
+  const [worker, web] = ['worker', 'web'].map((name) => loop(name, { isCertain: false }))
+  const now = seconds(100)
+  const watch = {
+    tracked: new Map([[worker.id, { problem: worker, phase: 'pending', since: 0, phaseSince: 0 }]]),
+  }
+  const clock = { now: () => now, monotonic: () => now }
+  const merger = createMerger({ recorder: { active: () => new Map() }, clock })
+  const [problem] = find([web], { before: [worker], now, sinceOf: () => undefined })
+  const problems = merger.carryOn(watch, problem)
+  assert.equal(track(watch.tracked, { problems, isOver: () => true }, now).opened, [])
+})
+
+test('a clock that is set back does not prolong the wait of a part', () => {
+  const [problem] = find([loop('web')], { seenAtOf: () => seconds(3600) })
+  assert.is(problem.parts[0].since, 0)
 })
 
 test.run()

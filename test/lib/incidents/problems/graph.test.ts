@@ -41,6 +41,13 @@ test('problems that explain each other leave one', () => {
   assert.equal(fold([...chain, { causes: [guest], effects: [pool] }]), ['pool crit'])
 })
 
+test('an incident that only clears hides no chain of problems', () => {
+  const toGone = { causes: [{ id: 'gone' }], effects: [storage] }
+  assert.equal(fold([toGone]), ['pool warn', 'guest crit'])
+  assert.equal(fold([toGone, chain[0]]), ['pool warn', 'guest crit'])
+  assert.equal(fold([chain[0], toGone]), ['pool warn', 'storage crit'])
+})
+
 test('of several signs of one fault, the one with an incident leads', () => {
   const links = [{ causes: [pool, storage], effects: [guest] }]
   assert.equal(fold(links), ['pool crit'])
