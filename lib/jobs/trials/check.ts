@@ -7,12 +7,12 @@ import { awaitVerdict, chooseHold, PROVES_MS, type Verdict } from '../judge/verd
 import { recall } from '../steps/step.ts'
 import { identifyErrors, keepNewError } from './new-error.ts'
 import { CONFIRMS_WITHIN_MS } from './node/guard.ts'
+import { readProgress } from './progress.ts'
 import { startFallen, toOwner } from './services.ts'
 import { KEEP, START, type TrialInput, type TrialRun } from './types.ts'
 import { judgeData } from './versions/data.ts'
 
 export const FORMER_ERRORS = 'former errors'
-export const FOUND = 'what worked'
 
 export const hasKind = ({ parts }: TrialInput, ...kinds: string[]): boolean =>
   parts.some(({ kind }) => kinds.includes(kind))
@@ -44,14 +44,15 @@ export const worksUnchanged = async (run: TrialRun, goal: Goal): Promise<boolean
 export const judgeTrial = async (
   run: TrialRun,
   input: TrialInput,
-  expected: Goal,
-): Promise<Verdict> => {
+): Promise<Verdict | undefined> => {
   const { site, step, guest } = run
-  const { starts } = input
+  const { starts, expected } = input
+  const progress = readProgress(step)
+  if (progress.error || !expected) return undefined
   const at = recall<number>(step, START, 'at') ?? input.at
   const orphans = recall<string[]>(step, START, 'orphans') ?? []
   // A job of 0.5.0 has noted only the checks that passed, and has them in its goal.
-  const before = leaveOut(recall<Health>(step, KEEP, FOUND) ?? NOTHING, orphans)
+  const before = leaveOut(progress.before ?? NOTHING, orphans)
   const services = expected.services.filter(({ name }) => !orphans.includes(name))
   // Only a check can tell that the successor of a renamed container works.
   const known = expected.checks.length > 0 ? services : expected.services

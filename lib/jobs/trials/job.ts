@@ -18,22 +18,28 @@ import { memoryOf, once, recall, repeatable } from '../steps/step.ts'
 import type { Step } from '../steps/types.ts'
 import { defineJob, type JobKind, type JobStep } from '../types.ts'
 import type { UpdateServices } from '../updates/services.ts'
-import { FORMER_ERRORS, FOUND, hasKind, judgeTrial, readFound, worksUnchanged } from './check.ts'
+import { FORMER_ERRORS, hasKind, judgeTrial, readFound, worksUnchanged } from './check.ts'
 import { locateFolder } from './kept.ts'
 import { TRIAL_KINDS } from './kinds.ts'
 import { awaitLogs, identifyErrors } from './new-error.ts'
+import { FOUND, readProgress } from './progress.ts'
 import { refuse } from './run.ts'
 import { reverseStarts, startFallen, startServices } from './services.ts'
 import {
   CANNOT_UNDO,
   CHANGE,
   CHECK,
+  FETCH,
   KEEP,
+  RESULT,
   RETURN,
+  ROLL_BACK,
   START,
   type TrialInput,
+  type TrialKind,
   type TrialReadBack,
   type TrialRun,
+  type TrialSteps,
 } from './types.ts'
 import { recallDoubtfulData, requireUsableData } from './versions/data.ts'
 import { hasBegunRollback } from './versions/former-rollback.ts'
@@ -41,13 +47,18 @@ import { hasBegunRollback } from './versions/former-rollback.ts'
 /** The lines of a log have their times in whole seconds. */
 const LOG_ROUNDING_MS = seconds(2)
 
-const RESULT = 'Result'
+const NOT_NEEDED = 'not needed'
 
 type Saved = Pick<Step, 'savedBy'>
 type Work = (run: TrialRun, input: TrialInput) => Promise<string | undefined>
 
-const joinSentences = (texts: (string | undefined)[]): string =>
-  [...new Set(texts)].filter(Boolean).join(' ')
+const findLead = ({ parts }: TrialInput): { lead: TrialKind<unknown>; part: unknown } => ({
+  lead: TRIAL_KINDS[parts[0]!.kind]!,
+  part: parts[0]!.part,
+})
+
+const joinSentences = (texts: unknown[]): string =>
+  [...new Set(texts)].filter((text) => text && typeof text === 'string').join(' ')
 
 const describeKept = (saved: Saved, { parts }: TrialInput): string =>
   joinSentences(parts.map(({ kind }) => recall(saved, KEEP, `kept ${kind}`)))
@@ -55,11 +66,8 @@ const describeKept = (saved: Saved, { parts }: TrialInput): string =>
 const listBegun = (saved: Saved, { parts }: TrialInput): TrialInput['parts'] =>
   parts.filter(({ kind }) => recall(saved, CHANGE, `began ${kind}`))
 
-const findFault = (saved: Saved): string | undefined =>
-  recall<string>(saved, CHANGE, 'fault') || recall<string>(saved, START, 'fault')
-
-/** Stores an error for the step that returns. Returns its sentence, which is empty without an error. */
-const noteFault = (step: Step, work: () => Promise<unknown>): Promise<string> =>
+/** Stores a fault for the step that returns. Returns its sentence, which is empty without a fault. */
+const noteFault = (step: Step, input: TrialInput, work: () => Promise<unknown>): Promise<string> =>
   once(step, 'fault', async () => {
     try {
       await work()
@@ -67,12 +75,17 @@ const noteFault = (step: Step, work: () => Promise<unknown>): Promise<string> =>
     } catch (thrown) {
       const error = toAppError(thrown)
       if (step.signal.aborted || mayPass(error) || error.code === 'lapsed') throw thrown
+      if (findLead(input).lead.isFault?.(error) === false) throw thrown
+      if (error.details?.fault === 'unchanged') memoryOf(step, 'is unchanged').set(true)
       step.report(error.message, { hasFailed: true })
       return error.message
     }
   })
 
-const requireSameGuest = async ({ site, guest, step }: TrialRun): Promise<void> => {
+const requireSameGuest = async (
+  { site, guest, step }: TrialRun,
+  input: TrialInput,
+): Promise<void> => {
   const { ref, mark } = guest
   if (
     ref.kind !== 'node' &&
@@ -80,7 +93,7 @@ const requireSameGuest = async ({ site, guest, step }: TrialRun): Promise<void> 
     eventsSince(mark, await readTasks(site, ref)).includes('replaced')
   )
     throw refuse('guard', `${guest.label} was restored, rolled back or moved outside this job.`)
-  requireApproval(step)
+  if (!findLead(input).lead.continuesAfterAbsence) requireApproval(step)
 }
 
 const readBack = async (
@@ -94,9 +107,16 @@ const readBack = async (
   return lost
 }
 
+const fetch: Work = async (run, input) => {
+  const { lead, part } = findLead(input)
+  const fetched = await lead.fetch!(run, part)
+  if (!fetched) memoryOf(run.step, 'is idle').set(true)
+  return fetched ?? 'nothing new'
+}
+
 const keep: Work = async (run, input) => {
   const { expected, isNamed, triesStart } = input
-  await requireSameGuest(run)
+  await requireSameGuest(run, input)
   if (expected && (isNamed || hasKind(input, 'script')))
     await once(run.step, FORMER_ERRORS, async () => {
       if (expected.isLocal || hasKind(input, 'script')) await awaitLogs(run, expected)
@@ -117,26 +137,29 @@ const keep: Work = async (run, input) => {
   return describeKept(run.step, input)
 }
 
-const change: Work = async (run, { parts }) => {
-  await requireSameGuest(run)
-  return noteFault(run.step, async () => {
-    for (const { kind, part } of parts)
+const change: Work = async (run, input) => {
+  await requireSameGuest(run, input)
+  const done: unknown[] = []
+  const fault = await noteFault(run.step, input, async () => {
+    for (const { kind, part } of input.parts)
       await once(run.step, `changed ${kind}`, async () => {
         memoryOf(run.step, `began ${kind}`).set(true)
-        await TRIAL_KINDS[kind]!.change?.(run, part)
+        done.push(await TRIAL_KINDS[kind]!.change?.(run, part))
         return true
       })
   })
+  return fault || joinSentences(done)
 }
 
 const start: Work = async (run, input) => {
   const { step, site } = run
   const { starts, expected } = input
-  if (recall(step, CHANGE, 'fault')) return 'not needed'
-  await requireSameGuest(run)
+  if (recall(step, CHANGE, 'fault')) return NOT_NEEDED
+  await requireSameGuest(run, input)
   await once(step, 'at', async () => site.clock.now() - LOG_ROUNDING_MS)
-  const fault = await noteFault(step, async () => {
-    for (const { kind, part } of input.parts) await TRIAL_KINDS[kind]!.start?.(run, part)
+  const done: unknown[] = []
+  const fault = await noteFault(step, input, async () => {
+    for (const { kind, part } of input.parts) done.push(await TRIAL_KINDS[kind]!.start?.(run, part))
     await once(step, 'orphans', async () => {
       const { orphans, added } = await startServices(run, starts)
       memoryOf(step, 'added').set(added)
@@ -146,45 +169,62 @@ const start: Work = async (run, input) => {
     if (starts.length > 0) await startFallen(run, expected?.rest?.services ?? [])
   })
   const again = memoryOf<string[]>(step, 'written again').get() ?? []
-  if (fault || again.length === 0) return fault
+  if (fault || again.length === 0) return fault || joinSentences(done)
   return `The application overwrote ${someOf(again)} when it stopped, so Jarvis wrote it again. What the application saved is kept in ${input.keptIn ?? KEPT_IN}.`
 }
 
 const describeVerdict = (verdict: Verdict, { expected, guest }: TrialInput): string => {
   if (verdict.is !== 'works') return `Afterwards, ${verdict.text}.`
-  const curesNothing = expected?.services.length === 0 && expected.checks.length === 0
+  const curesNothing = !expected?.services.length && !expected?.checks.length
   return curesNothing
     ? `Jarvis has seen no new fault ${describePlace(guest)}.`
     : 'The application works.'
 }
 
-const check: Work = async (run, input) => {
-  const { expected } = input
-  if (findFault(run.step) || !expected) return 'not needed'
-  const verdict = await once(run.step, 'verdict', async () => {
-    const judged = await once(run.step, 'judged', () => judgeTrial(run, input, expected))
-    const { kind, part } = input.parts[0]!
-    return TRIAL_KINDS[kind]!.confirm?.(run, judged, part) ?? judged
-  })
+const noteVerdict = async (
+  step: Step,
+  input: TrialInput,
+  judge: () => Promise<Verdict | undefined>,
+): Promise<string | undefined> => {
+  const verdict = await once(step, 'verdict', judge)
+  if (!verdict) return undefined
   const text = describeVerdict(verdict, input)
-  run.step.report(text, { hasFailed: verdict.is !== 'works' })
+  step.report(text, { hasFailed: verdict.is !== 'works' })
   return text
 }
 
-const whyStays = (
+const check: Work = async (run, input) => {
+  const { lead, part } = findLead(input)
+  const text = await noteVerdict(run.step, input, async () => {
+    const judged = await once(
+      run.step,
+      'judged',
+      () => lead.judge?.(run, part) ?? judgeTrial(run, input),
+    )
+    return judged && (lead.confirm?.(run, judged, part) ?? judged)
+  })
+  return text ?? NOT_NEEDED
+}
+
+const judgeReturn = (
   run: TrialRun,
-  { kind, part }: TrialInput['parts'][number],
-): string | undefined =>
-  TRIAL_KINDS[kind]!.undo ? TRIAL_KINDS[kind]!.whyStays?.(run, part) : CANNOT_UNDO
+  input: TrialInput,
+  stage: string,
+): Promise<string | undefined> => {
+  const { lead, part } = findLead(input)
+  return noteVerdict(run.step, input, async () => lead.judgeReturn?.(run, part, stage))
+}
 
 const goBack: Work = async (run, input) => {
   const { step } = run
+  if (!readProgress(step).needsUndo) return NOT_NEEDED
   const begun = listBegun(step, input)
-  const isBroken = findFault(step) || recall<Verdict>(step, CHECK, 'verdict')?.is === 'broken'
-  if (!isBroken) return 'not needed'
-  const obstacle = begun.map((one) => whyStays(run, one)).find(Boolean)
-  if (obstacle) return obstacle
-  if (!hasBegunRollback(run)) await requireSameGuest(run)
+  for (const { kind, part } of begun) {
+    const { undo, whyStays } = TRIAL_KINDS[kind]!
+    const obstacle = undo ? await whyStays?.(run, part) : CANNOT_UNDO
+    if (obstacle) return obstacle
+  }
+  if (!hasBegunRollback(run)) await requireSameGuest(run, input)
   memoryOf(step, 'has begun').set(true)
   const notes: string[] = []
   for (const { kind, part } of begun.toReversed()) {
@@ -196,29 +236,38 @@ const goBack: Work = async (run, input) => {
     await startServices(run, reverseStarts(input.starts))
     await readBack(run, input, { restarted: input.starts, isUndone: true })
   }
-  if (step.savedBy(START)) notes.push(await noteFault(step, startAsBefore))
+  if (step.savedBy(START)) notes.push(await noteFault(step, input, startAsBefore))
   const text = joinSentences(['Jarvis has undone its change.', ...notes])
   memoryOf(step, 'returned').set(text)
-  return text
+  return (await judgeReturn(run, input, RETURN)) ?? text
+}
+
+const rollBack: Work = async (run, input) => {
+  const { lead, part } = findLead(input)
+  const { needsUndo, afterwards } = readProgress(run.step)
+  if (!needsUndo || afterwards?.is === 'works') return NOT_NEEDED
+  await lead.rollBack!(run, part)
+  return judgeReturn(run, input, ROLL_BACK)
 }
 
 const conclude: Work = async (run, input) => {
   const { step, site, guest } = run
-  const verdict = recall<Verdict>(step, CHECK, 'verdict')
+  const { lead, part } = findLead(input)
+  const { verdict, error, fault, afterwards } = readProgress(step)
   // A check that has passed with the change says nothing about the state after its undo.
-  if (recall(step, RETURN, 'returned')) await runChecks(site, guest.ref)
-  await site.lookAgain(machineKey(guest.ref))
+  if (recall(step, RETURN, 'returned') && !afterwards) await runChecks(site, guest.ref)
+  if (!recall(step, FETCH, 'is idle')) await site.lookAgain(machineKey(guest.ref))
+  if (lead.conclude) return lead.conclude(run, part)
   const unchanged = recall<string>(step, CHANGE, 'fault')
   if (unchanged) throw new AppError('failed', unchanged)
-  const seen = verdict ? describeVerdict(verdict, input) : findFault(step)
+  const seen = verdict ? describeVerdict(verdict, input) : error
   if (hasKind(input, 'undo') && verdict?.is !== 'works')
     throw new AppError('failed', seen ?? '', { code: 'persists' })
   if (verdict?.is === 'unsure') {
     const text = `Jarvis cannot tell yet whether it has helped. ${seen} ${verdict.doubt}`
     throw new AppError('failed', text, { code: 'unsure' })
   }
-  if (verdict?.is === 'broken' || findFault(step))
-    throw new AppError('failed', `It has not helped. ${seen}`, { code: 'persists' })
+  if (fault) throw new AppError('failed', `It has not helped. ${seen}`, { code: 'persists' })
   const lost = await readBack(run, input, { restarted: [] })
   const overwritten =
     lost.length > 0 ? `The change of ${someOf(lost)} was overwritten after the start.` : undefined
@@ -241,7 +290,7 @@ const describeLeft = (saved: Saved, input: TrialInput): Left | undefined => {
       : { text: `Jarvis has not changed ${label}.`, isAsBefore: true }
   const returned = recall<string>(saved, RETURN, 'returned')
   if (returned) return { text: returned, isAsBefore: true }
-  if (hasKind(input, 'guard') && recall<Verdict>(saved, CHECK, 'verdict')?.is !== 'works')
+  if (hasKind(input, 'guard') && readProgress(saved).verdict?.is !== 'works')
     return {
       text: `Jarvis has not confirmed its change, so ${label} takes it back by itself. If it cannot, you get an alert about its service jarvis-guard.`,
     }
@@ -258,21 +307,93 @@ const describeLeft = (saved: Saved, input: TrialInput): Left | undefined => {
   return { text: joinSentences([text, kept, advice]), mayLackData: true }
 }
 
-/** The API names the `kind` of a job, so each tool keeps the name that it has had. */
-export const trialJob = (services: UpdateServices, kind: string): JobKind<TrialInput> => {
-  const locate = (job: number, input: TrialInput): Omit<TrialRun, 'step'> => ({
+const STAGES: Record<string, Work> = {
+  [FETCH]: fetch,
+  [KEEP]: keep,
+  [CHANGE]: change,
+  [START]: start,
+  [CHECK]: check,
+  [RETURN]: goBack,
+  [ROLL_BACK]: rollBack,
+  [RESULT]: conclude,
+}
+
+const USUAL_STEPS: TrialSteps = {
+  [KEEP]: {},
+  [CHANGE]: {},
+  [START]: {},
+  [CHECK]: {},
+  [RETURN]: { title: 'Undo it if the application is broken' },
+  [RESULT]: {},
+}
+
+const planSteps = (trial: TrialInput): TrialSteps => {
+  const { lead, part } = findLead(trial)
+  return lead.steps?.(part) ?? USUAL_STEPS
+}
+
+const nameStep = (trial: TrialInput, stage: string): string =>
+  planSteps(trial)[stage]?.name ?? stage
+
+/** Lets one trial of a job read what it has stored by the names of its stages. */
+export const narrowTo = <Job extends Saved>(trial: TrialInput, job: Job): Job => ({
+  ...job,
+  savedBy: (stage: string) => job.savedBy(nameStep(trial, stage)),
+})
+
+/** Returns the steps of a job that runs these trials in turn, and ends with the first one that fails. */
+export const runTrials = <Input>(
+  services: UpdateServices,
+  listTrials: (input: Input) => TrialInput[],
+): Pick<JobKind<Input>, 'steps' | 'windUp'> => {
+  const locate = <Own extends Saved & { job: number }>(trial: TrialInput, step: Own) => ({
     services,
-    site: services.siteOf(input.site),
-    guest: input.guest,
-    folder: locateFolder(job, input),
+    site: services.siteOf(trial.site),
+    guest: trial.guest,
+    folder: locateFolder(step.job, trial),
+    step: narrowTo(trial, step),
   })
-  const toStep = (name: string, work: Work): JobStep<TrialInput> =>
-    repeatable(name, async (step) => {
-      const { job, input } = step
-      services.work.begin(job, input.site, machineKey(input.guest.ref))
-      return (await work({ ...locate(job, input), step }, input)) || undefined
-    })
-  return defineJob<TrialInput>({
+  const perform = async (
+    trial: TrialInput,
+    stage: string,
+    step: Step,
+  ): Promise<string | undefined> => {
+    const run = locate(trial, step)
+    const { ref } = trial.guest
+    const isIdle = recall(run.step, FETCH, 'is idle')
+    if (isIdle && stage !== RESULT) return NOT_NEEDED
+    // A download or a backup may take hours, in which a machine that is not under repair has to raise its alarms.
+    if (trial.expected || !(isIdle || stage === FETCH || stage === KEEP))
+      services.work.begin(step.job, trial.site, ref.vmid ?? machineKey(ref))
+    return (await STAGES[stage]!(run, trial)) || undefined
+  }
+  return {
+    steps: (input) =>
+      listTrials(input).flatMap((trial) =>
+        Object.keys(STAGES).flatMap((stage): JobStep<Input> | [] => {
+          const shown = planSteps(trial)[stage]
+          return shown
+            ? { ...repeatable(stage, (step) => perform(trial, stage, step)), ...shown }
+            : []
+        }),
+      ),
+    async windUp(context) {
+      const { job, input, savedBy } = context
+      const isOver = (one: TrialInput): boolean =>
+        job.steps.some(({ name, state }) => name === nameStep(one, RESULT) && state === 'done')
+      const trials = listTrials(input)
+      const trial = trials.find((one) => !isOver(one)) ?? trials.at(-1)!
+      const { lead, part } = findLead(trial)
+      const run = locate(trial, { job: job.id, savedBy })
+      return (await lead.windUp?.(run, part, context)) ?? describeLeft(run.step, trial)
+    },
+  }
+}
+
+/** The API names the `kind` of a job, so each tool keeps the name that it has had. */
+export const trialJob = (services: UpdateServices, kind: string): JobKind<TrialInput> =>
+  defineJob<TrialInput>({
+    ...runTrials(services, (trial: TrialInput) => [trial]),
     kind,
     target: ({ site, guest }) => keyIn(site, machineKey(guest.ref)),
     title: ({ title }) => title,
@@ -287,32 +408,10 @@ export const trialJob = (services: UpdateServices, kind: string): JobKind<TrialI
       hasKind(input as TrialInput, 'restart') &&
       steps.some(({ name, state }) => name === START && state === 'done'),
     whyNotContinued: () => 'Its approval was for one attempt. Request it again.',
-    async windUp({ job, input, savedBy }) {
-      const { kind, part } = input.parts[0]!
-      const run = { ...locate(job.id, input), step: { job: job.id, savedBy } }
-      return (await TRIAL_KINDS[kind]!.windUp?.(run, part)) ?? describeLeft({ savedBy }, input)
-    },
     reportsItself({ input, left, state }, code) {
       const trial = input as TrialInput
       if (!trial.hasIncident || left?.followUp || left?.mayLackData) return false
       if (hasKind(trial, 'script') && state === 'failed') return true
       return left?.isAsBefore === true || code === 'persists' || code === 'unsure'
     },
-    steps: ({ parts }) =>
-      parts[0]?.kind === 'restart'
-        ? [
-            { ...toStep(KEEP, keep), title: 'Note what works' },
-            { ...toStep(START, start), title: 'Restart the services' },
-            toStep(CHECK, check),
-            toStep(RESULT, conclude),
-          ]
-        : [
-            toStep(KEEP, keep),
-            toStep(CHANGE, change),
-            toStep(START, start),
-            toStep(CHECK, check),
-            { ...toStep(RETURN, goBack), title: 'Undo it if the application is broken' },
-            toStep(RESULT, conclude),
-          ],
   })
-}

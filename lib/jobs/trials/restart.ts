@@ -1,9 +1,15 @@
 /** The kind that changes nothing, so that the job only restarts and judges an application. */
 import { judgeService } from '../../cluster/applications/state.ts'
 import { machineKey } from '../../cluster/machine.ts'
-import type { ServiceStart, TrialKind } from './types.ts'
+import { CHECK, KEEP, RESULT, type ServiceStart, START, type TrialKind } from './types.ts'
 
 export const restartKind: TrialKind<string> = {
+  steps: () => ({
+    [KEEP]: { title: 'Note what works' },
+    [START]: { title: 'Restart the services' },
+    [CHECK]: {},
+    [RESULT]: {},
+  }),
   plan: async ({ restart }) =>
     restart && {
       part: restart.id,

@@ -1,5 +1,6 @@
-/** A trial is one attempt at a repair: keep, change, judge, and undo if it is broken. `kinds.ts` lists its kinds. */
+/** A trial is one attempt at a repair or an update: keep, change, judge, and undo if it is broken. `kinds.ts` lists its kinds. */
 
+import type { AppError } from '../../base/errors.ts'
 import type { Left } from '../../base/job.ts'
 import type { Application } from '../../cluster/applications/types.ts'
 import type { DataRollback } from '../../cluster/changes/data/inspect.ts'
@@ -13,6 +14,7 @@ import type { Verdict } from '../judge/verdict.ts'
 import type { Room } from '../steps/guard.ts'
 import type { ApprovedGuest, GuestMark } from '../steps/guest-mark.ts'
 import type { InSite, JobSite, Step } from '../steps/types.ts'
+import type { JobStep, WindUpContext } from '../types.ts'
 import type { ProjectData } from '../updates/images/types.ts'
 import type { UpdateServices } from '../updates/services.ts'
 import type { RequestedScript } from './script/types.ts'
@@ -144,28 +146,46 @@ export type TrialRun = InGuest & {
 /** A job that has ended badly can only read what its steps have stored. */
 export type EndedRun = Omit<TrialRun, 'step'> & { step: Pick<Step, 'job' | 'savedBy'> }
 
-/** The names of the steps, with which `recall` finds what a kind has stored in them. */
+/** The stages of a trial. By them, `recall` finds what a step has stored, whatever its kind calls that step. */
+export const FETCH = 'Download'
 export const KEEP = 'Keep the present state'
 export const CHANGE = 'Make the change'
 export const START = 'Start the services'
 export const CHECK = 'Check the services'
 export const RETURN = 'Return if it has not helped'
+export const ROLL_BACK = 'Roll back'
+export const RESULT = 'Result'
+
+/** A trial runs the stages that have an entry. Stored jobs resume by the `name`, which is that of the stage by default. */
+export type TrialSteps = Record<string, Partial<Omit<JobStep<unknown>, 'run'>> | undefined>
 
 export const CANNOT_UNDO = 'Jarvis cannot undo its change.'
 
-/** Jarvis may die at any point, so each function must bear being called again. */
+/**
+ * Jarvis may die at any point, so each function must bear being called again. What concerns the whole trial, such as
+ * its steps, its verdict and its result, is asked of the kind of its first part.
+ */
 export type TrialKind<Part> = {
+  steps?(part: Part): TrialSteps
+  /** It asks for the approval itself before it does harm, so that a change which has begun is still judged. */
+  continuesAfterAbsence?: boolean
   /**
    * Only reads. Returns undefined if the request has nothing of this kind, and refuses by throwing `conflict`.
    * A kind without this function is planned by a tool of its own.
    */
   plan?(request: TrialRequest): Promise<PlannedPart<Part> | undefined>
+  /** Downloads what the change needs, and names it. Undefined means that there is nothing to change. */
+  fetch?(run: TrialRun, part: Part): Promise<string | undefined>
   /** Changes nothing that a service reads. Returns a sentence that says where the present state is kept. */
   keep?(run: TrialRun, part: Part): Promise<string>
-  /** An error that cannot pass leads to `undo`. */
-  change?(run: TrialRun, part: Part): Promise<void>
-  /** Makes the change take effect, once all parts are changed. */
-  start?(run: TrialRun, part: Part): Promise<void>
+  /** A text that it returns says what it has done. */
+  change?(run: TrialRun, part: Part): Promise<unknown>
+  /** Makes the change take effect, once all parts are changed. It may return a text too. */
+  start?(run: TrialRun, part: Part): Promise<unknown>
+  /** A fault of `change` or `start` leads back, and any other error ends the job. By default, each error is a fault. */
+  isFault?(error: AppError): boolean
+  /** Asks the judge in a trial that has no goal. Undefined means that a fault has decided already. */
+  judge?(run: TrialRun, part: Part): Promise<Verdict | undefined>
   /** Has the last word after the judge. */
   confirm?(run: TrialRun, verdict: Verdict, part: Part): Promise<Verdict>
   /** Takes back only what `change` has done, also half of it. It may return a sentence for the result. */
@@ -173,13 +193,19 @@ export type TrialKind<Part> = {
   /** Returns the files that have lost the change. */
   readBack?(run: TrialRun, part: Part, options: TrialReadBack): Promise<string[]>
   /** Returns a sentence if this part is not undone, although its kind has an undo. */
-  whyStays?(run: TrialRun, part: Part): string | undefined
+  whyStays?(run: TrialRun, part: Part): string | undefined | Promise<string | undefined>
   /** Starts what `change` has started itself, once all parts are undone. */
   startAgain?(run: TrialRun, part: Part): Promise<void>
+  /** Takes the whole guest back, unless `undo` has helped. */
+  rollBack?(run: TrialRun, part: Part): Promise<void>
+  /** Asks the judge after the stage `RETURN` or `ROLL_BACK`, which makes sense if the machine has worked before. */
+  judgeReturn?(run: TrialRun, part: Part, stage: string): Promise<Verdict>
   /** Runs after a failure, a cancellation or STOP. What it returns replaces the usual account of what is left. */
-  windUp?(run: EndedRun, part: Part): Promise<Left | undefined>
+  windUp?(run: EndedRun, part: Part, context: WindUpContext<unknown>): Promise<Left | undefined>
   /** Runs once the change has helped. It may return a sentence for the result. */
   finish?(run: TrialRun, part: Part): Promise<string | undefined>
+  /** Replaces the result of a repair, whether or not the change has stayed. Throws if the job has failed. */
+  conclude?(run: TrialRun, part: Part): Promise<string>
 }
 
 export type TrialInput = InSite & {
@@ -194,7 +220,7 @@ export type TrialInput = InSite & {
   starts: ServiceStart[]
   removes?: string[]
   going?: DataRollback | undefined
-  /** A guest that stays off has no goal, and is not judged. */
+  /** An update has no goal. Nor has a guest that stays off, which is not judged. */
   expected?: Goal | undefined
   /** Jarvis cannot look into the guest before the change. */
   isBlind?: boolean

@@ -199,9 +199,9 @@ export const createUndoKind = (kinds: Record<string, TrialKind<unknown>>): Trial
     for (const one of part.parts.toReversed()) await kinds[one.kind]!.undo!(undoing, one.part)
     for (const one of part.parts) await kinds[one.kind]!.startAgain?.(undoing, one.part)
   },
-  async windUp(run, part) {
+  async windUp(run, part, context) {
     const first = part.parts[0]!
-    return kinds[first.kind]!.windUp?.(toUndoing(run, part), first.part)
+    return kinds[first.kind]!.windUp?.(toUndoing(run, part), first.part, context)
   },
   async readBack(run, { folder, parts }, { restarted }) {
     const lost: string[] = []

@@ -23,7 +23,7 @@ import {
   type TrialKind,
   type TrialRun,
 } from '../types.ts'
-import { listWayBack, requireUntouched, secureGuest } from '../whole-guest.ts'
+import { AS_REPAIR, listWayBack, requireUntouched, secureGuest } from '../whole-guest.ts'
 import {
   compareFiles,
   deliverScript,
@@ -59,6 +59,7 @@ const keep = async (run: TrialRun, part: ScriptPart): Promise<string> => {
     return part.sharedWay ?? { name, way: (await secureGuest(run, part.way, name))! }
   })
   listWayBack(run, secured.way, part.way.room, {
+    ...AS_REPAIR,
     run: secured.name,
     packages: [],
     what: 'a script',

@@ -14,7 +14,7 @@ import { RUN as PROGRAM } from '../../versions/program/scripts.ts'
 import { locateVersion } from '../../versions/types.ts'
 import { refuse, requireGuest } from '../run.ts'
 import { CHANGE, KEEP, type TrialKind, type TrialRun } from '../types.ts'
-import { listWayBack, requireUntouched, secureGuest } from '../whole-guest.ts'
+import { AS_REPAIR, listWayBack, requireUntouched, secureGuest } from '../whole-guest.ts'
 import { finishRollback, hasBegunRollback } from './former-rollback.ts'
 import { askIn, planVersions, type Versions } from './plan.ts'
 import type { FormerProgram } from './program.ts'
@@ -58,6 +58,7 @@ const keep = async (run: TrialRun, part: Versions): Promise<string> => {
   if (!way) return ''
   const what = someOf(part.updates.map((one) => one.name))
   listWayBack(run, way, part.room, {
+    ...AS_REPAIR,
     run: name,
     packages: part.updates,
     what,
