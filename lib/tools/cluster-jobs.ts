@@ -26,7 +26,6 @@ import { needsProtection } from '../jobs/updates/probation/store.ts'
 import { rehearsalJob } from '../jobs/updates/rehearsal-job.ts'
 import type { ScheduleServices } from '../jobs/updates/schedule/standing.ts'
 import type { Consent } from '../jobs/versions/consent.ts'
-import { makeRoomForUpdate } from '../jobs/versions/run.ts'
 
 type Services = Omit<ScheduleServices, 'jobs'> & { spaceLooks: SpaceLooks; versionConsent: Consent }
 
@@ -37,7 +36,7 @@ const kindsOf = (services: Services) => ({
   restoreBeside: restoreBesideJob(services),
   restoreOver: restoreOverJob(services),
   rollback: rollbackJob(services),
-  guestUpdate: guestUpdateJob({ ...services, makeRoom: makeRoomForUpdate }),
+  guestUpdate: guestUpdateJob(services),
   updateRehearsal: rehearsalJob(services),
   updateAccept: acceptJob(services),
   updateRevert: trialJob(services, 'update-revert'),

@@ -3,7 +3,7 @@
 import type { Job, StepRow } from '../../lib/base/job.ts'
 import type { SiteId } from '../../lib/base/sites.ts'
 import type { Jobs } from '../../lib/jobs/jobs.ts'
-import { AFTER, DOWNLOAD, type GuestsInput, kindIn } from '../../lib/jobs/updates/guest-notes.ts'
+import { type GuestsInput, kindIn } from '../../lib/jobs/updates/guest-input.ts'
 import { isUpToDate, type UpdateLeftovers } from '../../lib/jobs/updates/leftovers.ts'
 import { leftBy } from '../../lib/jobs/updates/manager.ts'
 import type { NodesInput } from '../../lib/jobs/updates/node-job.ts'
@@ -21,7 +21,8 @@ const withoutResult = (job: Job, steps: readonly StepRow[]): LastRun | undefined
   if (begun.length === 0) return undefined
   const isVerified = begun.some(({ name, state }) => name.startsWith('Verify ') && state === 'done')
   // Its own text says what the check has found, and what waits for the owner.
-  const isJudged = job.state === 'failed' && begun.some(({ name }) => name.startsWith(`${AFTER} `))
+  const isJudged =
+    job.state === 'failed' && begun.some(({ name }) => name.startsWith('Check after '))
   const mayHaveInstalled =
     !isJudged &&
     job.kind !== 'update-rehearsal' &&
@@ -60,7 +61,7 @@ export const lastRuns = (jobs: Pick<Jobs, 'list' | 'saved'>, site: SiteId) => {
         (input.images ||
           input.application ||
           input.window ||
-          !isUpToDate(leftBy({ savedBy }, `${DOWNLOAD} ${ref.vmid}`)))
+          !isUpToDate(leftBy({ savedBy }, `Download ${ref.vmid}`)))
       if (!run) continue
       const outcome = isUnproven ? 'unchanged' : run.outcome
       guests.set(ref.vmid, { ...run, outcome, kind: input.release ? 'release' : kindIn(input) })

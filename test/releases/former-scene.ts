@@ -1,4 +1,4 @@
-/** Plays scenes with the code of 824afcc0, whose checkout is the first argument, and reads what that code has stored. */
+/** Plays scenes with the code of a release, whose checkout is the first argument, and reads what that code has stored. */
 
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -7,12 +7,12 @@ import { KILLED } from '../simulate/database.ts'
 import { listRows } from './dump.ts'
 
 const [checkout] = process.argv.slice(2)
-if (!checkout) throw new Error('Name a checkout of 824afcc0.')
+if (!checkout) throw new Error('Name a checkout of the release.')
 export const load = (path: string) => import(resolve(checkout, path))
 const { answerToAll } = await load('lab/ssh/commands.ts')
 const { onNode } = await load('lab/world/place.ts')
 
-/** The simulated SSH of that release drops the input of a command, which the revert of a file needs. */
+/** The simulated SSH of 824afcc0 drops the input of a command, which the revert of a file needs. */
 export const passInput = ({ jarvis: { ssh }, world }): void => {
   const { exec } = ssh
   ssh.exec = async (host, words, options) => {

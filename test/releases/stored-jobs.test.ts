@@ -6,11 +6,16 @@ import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { insideOf } from '../../lab/world/insides.ts'
 import { openDb } from '../../lib/base/db/db.ts'
+import { readMigrations } from '../../lib/base/db/migrate.ts'
+import { ROOT } from '../simulate/server.ts'
 import { jobSuite } from '../support/job-scene.ts'
 import { recorded } from './upgraded.ts'
 
 const { test, open } = jobSuite('stored jobs')
 const stored = JSON.parse(recorded('9eb92bd8', 'open-jobs.json'))
+
+/** The rows join a database of today, so they get this migration by themselves. */
+const TO_TRIALS = readMigrations(join(ROOT, 'migrations')).find(({ version }) => version === 77).sql
 
 const UNPROVEN = 'An earlier version of Jarvis began this job'
 const ENDINGS = {
@@ -29,7 +34,7 @@ for (const [name, ending] of Object.entries(ENDINGS))
     const s = await open()
     await s.away(0, async () => {
       const db = await openDb(join(s.scene.machine.data, 'jarvis.db'))
-      db.exec(stored[name].join(';'))
+      db.exec([...stored[name], TO_TRIALS].join(';'))
       db.close()
     })
     assert.match((await s.ended(1)).text, new RegExp(ending))
@@ -47,7 +52,7 @@ for (const [name, { rows, snapshot, data }] of Object.entries(UPDATES))
       s.world.guest(302).data = data
       if (isBad) insideOf(s.world.guest(302)).units[0].state = 'failed'
       const db = await openDb(join(s.scene.machine.data, 'jarvis.db'))
-      db.exec(rows.join(';'))
+      db.exec([...rows, TO_TRIALS].join(';'))
       db.close()
     })
     const { text, left } = await s.ended(1)

@@ -129,6 +129,9 @@ export const follow = async (
 
 const record = defineRecord<{ 'is confirmed': boolean }>()
 
+/** Tells from what a step has stored whether its installation may have begun. */
+export const mayHaveBegun = (saved: unknown): boolean => 'is confirmed' in Object(saved)
+
 export type DetachedFailure = { text: string; isUnchanged: boolean }
 
 /**

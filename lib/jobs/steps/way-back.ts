@@ -14,11 +14,11 @@ import { makeCopy, removeCopyOf } from '../backups/copies/copies.ts'
 import { restoreOver } from '../backups/overwrite.ts'
 import { planRestore, type RestorePlan, readBackup } from '../backups/plan.ts'
 import type { JobServices } from '../backups/services.ts'
-import { record } from '../updates/guest-notes.ts'
 import { deleteUpdateSnapshot, deletionOf, rollBack, shutDown } from './destroy.ts'
 import type { Claim, Room } from './guard.ts'
 import { type ApprovedGuest, awaitIdle } from './guest-mark.ts'
 import { followUpIn, startGuest, taskType } from './power.ts'
+import { defineRecord } from './record.ts'
 import { pathOf } from './settings.ts'
 import { memoryOf } from './step.ts'
 import { runTask } from './task.ts'
@@ -28,6 +28,13 @@ import { obstacleIn, snapshotsNamed } from './zfs-losses.ts'
 
 /** `at`: from when on writes are lost (ms). */
 export type WayBack = { at: number } & ({ snapshot: string } | { restore: RestorePlan })
+
+/** The guest was shut down, is in its state from before, and was started. */
+export type GoingBack = Record<'off' | 'back' | 'is started', boolean>
+
+const record = defineRecord<
+  GoingBack & { 'is free': boolean } & Record<'proven' | 'over' | 'trial', RestorePlan>
+>()
 
 export const snapshotOf = (run: string): string => `jarvis-update-${run}`
 

@@ -50,12 +50,9 @@ const LOG_ROUNDING_MS = seconds(2)
 const NOT_NEEDED = 'not needed'
 
 type Saved = Pick<Step, 'savedBy'>
-type Work = (run: TrialRun, input: TrialInput) => Promise<string | undefined>
-
-const findLead = ({ parts }: TrialInput): { lead: TrialKind<unknown>; part: unknown } => ({
-  lead: TRIAL_KINDS[parts[0]!.kind]!,
-  part: parts[0]!.part,
-})
+/** `lead` is the kind of the first `part`. */
+type Trial = TrialInput & { lead: TrialKind<unknown>; part: unknown; steps: TrialSteps }
+type Work = (run: TrialRun, input: Trial) => Promise<string | undefined>
 
 const joinSentences = (texts: unknown[]): string =>
   [...new Set(texts)].filter((text) => text && typeof text === 'string').join(' ')
@@ -67,7 +64,7 @@ const listBegun = (saved: Saved, { parts }: TrialInput): TrialInput['parts'] =>
   parts.filter(({ kind }) => recall(saved, CHANGE, `began ${kind}`))
 
 /** Stores a fault for the step that returns. Returns its sentence, which is empty without a fault. */
-const noteFault = (step: Step, input: TrialInput, work: () => Promise<unknown>): Promise<string> =>
+const noteFault = (step: Step, { lead }: Trial, work: () => Promise<unknown>): Promise<string> =>
   once(step, 'fault', async () => {
     try {
       await work()
@@ -75,17 +72,14 @@ const noteFault = (step: Step, input: TrialInput, work: () => Promise<unknown>):
     } catch (thrown) {
       const error = toAppError(thrown)
       if (step.signal.aborted || mayPass(error) || error.code === 'lapsed') throw thrown
-      if (findLead(input).lead.isFault?.(error) === false) throw thrown
+      if (lead.isFault?.(error) === false) throw thrown
       if (error.details?.fault === 'unchanged') memoryOf(step, 'is unchanged').set(true)
       step.report(error.message, { hasFailed: true })
       return error.message
     }
   })
 
-const requireSameGuest = async (
-  { site, guest, step }: TrialRun,
-  input: TrialInput,
-): Promise<void> => {
+const requireSameGuest = async ({ site, guest, step }: TrialRun, input: Trial): Promise<void> => {
   const { ref, mark } = guest
   if (
     ref.kind !== 'node' &&
@@ -93,7 +87,7 @@ const requireSameGuest = async (
     eventsSince(mark, await readTasks(site, ref)).includes('replaced')
   )
     throw refuse('guard', `${guest.label} was restored, rolled back or moved outside this job.`)
-  if (!findLead(input).lead.continuesAfterAbsence) requireApproval(step)
+  if (!input.lead.continuesAfterAbsence) requireApproval(step)
 }
 
 const readBack = async (
@@ -107,8 +101,7 @@ const readBack = async (
   return lost
 }
 
-const fetch: Work = async (run, input) => {
-  const { lead, part } = findLead(input)
+const fetch: Work = async (run, { lead, part }) => {
   const fetched = await lead.fetch!(run, part)
   if (!fetched) memoryOf(run.step, 'is idle').set(true)
   return fetched ?? 'nothing new'
@@ -181,38 +174,25 @@ const describeVerdict = (verdict: Verdict, { expected, guest }: TrialInput): str
     : 'The application works.'
 }
 
-const noteVerdict = async (
-  step: Step,
-  input: TrialInput,
-  judge: () => Promise<Verdict | undefined>,
-): Promise<string | undefined> => {
-  const verdict = await once(step, 'verdict', judge)
-  if (!verdict) return undefined
+const showVerdict = ({ step }: TrialRun, input: Trial, verdict: Verdict): string => {
   const text = describeVerdict(verdict, input)
   step.report(text, { hasFailed: verdict.is !== 'works' })
   return text
 }
 
 const check: Work = async (run, input) => {
-  const { lead, part } = findLead(input)
-  const text = await noteVerdict(run.step, input, async () => {
-    const judged = await once(
-      run.step,
-      'judged',
-      () => lead.judge?.(run, part) ?? judgeTrial(run, input),
-    )
+  const { lead, part } = input
+  const verdict = await once(run.step, 'verdict', async () => {
+    const judge = () => lead.judge?.(run, part) ?? judgeTrial(run, input)
+    const judged = await once(run.step, 'judged', judge)
     return judged && (lead.confirm?.(run, judged, part) ?? judged)
   })
-  return text ?? NOT_NEEDED
+  return verdict ? showVerdict(run, input, verdict) : NOT_NEEDED
 }
 
-const judgeReturn = (
-  run: TrialRun,
-  input: TrialInput,
-  stage: string,
-): Promise<string | undefined> => {
-  const { lead, part } = findLead(input)
-  return noteVerdict(run.step, input, async () => lead.judgeReturn?.(run, part, stage))
+const judgeReturn = async (run: TrialRun, input: Trial, stage: string): Promise<string> => {
+  const judge = () => input.lead.judgeReturn!(run, input.part, stage)
+  return showVerdict(run, input, await once(run.step, 'verdict', judge))
 }
 
 const goBack: Work = async (run, input) => {
@@ -239,25 +219,23 @@ const goBack: Work = async (run, input) => {
   if (step.savedBy(START)) notes.push(await noteFault(step, input, startAsBefore))
   const text = joinSentences(['Jarvis has undone its change.', ...notes])
   memoryOf(step, 'returned').set(text)
-  return (await judgeReturn(run, input, RETURN)) ?? text
+  return input.lead.judgeReturn ? judgeReturn(run, input, RETURN) : text
 }
 
 const rollBack: Work = async (run, input) => {
-  const { lead, part } = findLead(input)
   const { needsUndo, afterwards } = readProgress(run.step)
   if (!needsUndo || afterwards?.is === 'works') return NOT_NEEDED
-  await lead.rollBack!(run, part)
+  await input.lead.rollBack!(run, input.part)
   return judgeReturn(run, input, ROLL_BACK)
 }
 
 const conclude: Work = async (run, input) => {
   const { step, site, guest } = run
-  const { lead, part } = findLead(input)
   const { verdict, error, fault, afterwards } = readProgress(step)
   // A check that has passed with the change says nothing about the state after its undo.
   if (recall(step, RETURN, 'returned') && !afterwards) await runChecks(site, guest.ref)
   if (!recall(step, FETCH, 'is idle')) await site.lookAgain(machineKey(guest.ref))
-  if (lead.conclude) return lead.conclude(run, part)
+  if (input.lead.conclude) return input.lead.conclude(run, input.part)
   const unchanged = recall<string>(step, CHANGE, 'fault')
   if (unchanged) throw new AppError('failed', unchanged)
   const seen = verdict ? describeVerdict(verdict, input) : error
@@ -327,66 +305,64 @@ const USUAL_STEPS: TrialSteps = {
   [RESULT]: {},
 }
 
-const planSteps = (trial: TrialInput): TrialSteps => {
-  const { lead, part } = findLead(trial)
-  return lead.steps?.(part) ?? USUAL_STEPS
+const toTrial = (input: TrialInput): Trial => {
+  const { kind, part } = input.parts[0]!
+  const lead = TRIAL_KINDS[kind]!
+  return { ...input, lead, part, steps: lead.steps?.(part) ?? USUAL_STEPS }
 }
 
-const nameStep = (trial: TrialInput, stage: string): string =>
-  planSteps(trial)[stage]?.name ?? stage
-
 /** Lets one trial of a job read what it has stored by the names of its stages. */
-export const narrowTo = <Job extends Saved>(trial: TrialInput, job: Job): Job => ({
+const narrow = <Job extends Saved>(job: Job, steps: TrialSteps): Job => ({
   ...job,
-  savedBy: (stage: string) => job.savedBy(nameStep(trial, stage)),
+  savedBy: (stage: string) => job.savedBy(steps[stage]?.name ?? stage),
 })
+
+const perform = async (run: TrialRun, trial: Trial, stage: string): Promise<string | undefined> => {
+  const { ref } = trial.guest
+  const isIdle = recall(run.step, FETCH, 'is idle')
+  if (isIdle && stage !== RESULT) return NOT_NEEDED
+  // A download or a backup may take hours, in which a machine that is not under repair has to raise its alarms.
+  if (trial.expected || !(isIdle || stage === FETCH || stage === KEEP))
+    run.services.work.begin(run.step.job, trial.site, ref.vmid ?? machineKey(ref))
+  return (await STAGES[stage]!(run, trial)) || undefined
+}
 
 /** Returns the steps of a job that runs these trials in turn, and ends with the first one that fails. */
 export const runTrials = <Input>(
   services: UpdateServices,
-  listTrials: (input: Input) => TrialInput[],
-): Pick<JobKind<Input>, 'steps' | 'windUp'> => {
-  const locate = <Own extends Saved & { job: number }>(trial: TrialInput, step: Own) => ({
+  listInputs: (input: Input) => TrialInput[],
+): Pick<JobKind<Input>, 'steps' | 'windUp' | 'results'> => {
+  const listTrials = (input: Input) => listInputs(input).map(toTrial)
+  const locate = (job: number, trial: TrialInput): Omit<TrialRun, 'step'> => ({
     services,
     site: services.siteOf(trial.site),
     guest: trial.guest,
-    folder: locateFolder(step.job, trial),
-    step: narrowTo(trial, step),
+    folder: locateFolder(job, trial),
   })
-  const perform = async (
-    trial: TrialInput,
-    stage: string,
-    step: Step,
-  ): Promise<string | undefined> => {
-    const run = locate(trial, step)
-    const { ref } = trial.guest
-    const isIdle = recall(run.step, FETCH, 'is idle')
-    if (isIdle && stage !== RESULT) return NOT_NEEDED
-    // A download or a backup may take hours, in which a machine that is not under repair has to raise its alarms.
-    if (trial.expected || !(isIdle || stage === FETCH || stage === KEEP))
-      services.work.begin(step.job, trial.site, ref.vmid ?? machineKey(ref))
-    return (await STAGES[stage]!(run, trial)) || undefined
-  }
+  const toStep = (trial: Trial, stage: string): JobStep<Input> => ({
+    ...repeatable(stage, (step) =>
+      perform({ ...locate(step.job, trial), step: narrow(step, trial.steps) }, trial, stage),
+    ),
+    ...trial.steps[stage],
+  })
   return {
     steps: (input) =>
       listTrials(input).flatMap((trial) =>
-        Object.keys(STAGES).flatMap((stage): JobStep<Input> | [] => {
-          const shown = planSteps(trial)[stage]
-          return shown
-            ? { ...repeatable(stage, (step) => perform(trial, stage, step)), ...shown }
-            : []
-        }),
+        Object.keys(STAGES).flatMap((stage) => (trial.steps[stage] ? toStep(trial, stage) : [])),
       ),
     async windUp(context) {
       const { job, input, savedBy } = context
-      const isOver = (one: TrialInput): boolean =>
-        job.steps.some(({ name, state }) => name === nameStep(one, RESULT) && state === 'done')
+      const open = job.steps.filter(({ state }) => state !== 'done').map(({ name }) => name)
       const trials = listTrials(input)
-      const trial = trials.find((one) => !isOver(one)) ?? trials.at(-1)!
-      const { lead, part } = findLead(trial)
-      const run = locate(trial, { job: job.id, savedBy })
-      return (await lead.windUp?.(run, part, context)) ?? describeLeft(run.step, trial)
+      const trial = trials.find(({ steps }) => open.includes(steps[RESULT]!.name ?? RESULT))
+      const { lead, part, steps, ...own } = trial ?? trials.at(-1)!
+      const run = { ...locate(job.id, own), step: narrow({ job: job.id, savedBy }, steps) }
+      return (await lead.windUp?.(run, part, context)) ?? describeLeft(run.step, own)
     },
+    results: (input, saved) =>
+      listTrials(input).flatMap(
+        ({ lead, part, steps }) => lead.result?.(narrow(saved, steps), part) ?? [],
+      ),
   }
 }
 

@@ -11,6 +11,7 @@ import { scriptKind } from './script/kind.ts'
 import { settingsKind } from './settings.ts'
 import type { TrialKind } from './types.ts'
 import { createUndoKind } from './undo.ts'
+import { updateKind } from './update/kind.ts'
 import { versionsKind } from './versions/kind.ts'
 import { oldImagesKind } from './versions/old-images.ts'
 import { reinstallKind } from './versions/reinstall.ts'
@@ -31,5 +32,6 @@ export const TRIAL_KINDS: Record<string, TrialKind<unknown>> = {
   reload: reloadKind,
   restart: restartKind,
   script: scriptKind,
+  update: updateKind,
 }
 TRIAL_KINDS.undo = createUndoKind(TRIAL_KINDS)

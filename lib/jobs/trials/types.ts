@@ -2,6 +2,7 @@
 
 import type { AppError } from '../../base/errors.ts'
 import type { Left } from '../../base/job.ts'
+import type { JobResult } from '../../base/sentences/facts.ts'
 import type { Application } from '../../cluster/applications/types.ts'
 import type { DataRollback } from '../../cluster/changes/data/inspect.ts'
 import type { Change, FaultyFile, FileVersion, RevertDiff } from '../../cluster/changes/types.ts'
@@ -206,6 +207,8 @@ export type TrialKind<Part> = {
   finish?(run: TrialRun, part: Part): Promise<string | undefined>
   /** Replaces the result of a repair, whether or not the change has stayed. Throws if the job has failed. */
   conclude?(run: TrialRun, part: Part): Promise<string>
+  /** Gives that result as fields, from which pages and messages word it. */
+  result?(saved: Pick<Step, 'savedBy'>, part: Part): JobResult | []
 }
 
 export type TrialInput = InSite & {

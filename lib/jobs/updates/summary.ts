@@ -4,7 +4,7 @@ import { nameApplicationOf } from '../../base/display-names.ts'
 import { someOf } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { JobResult } from '../../base/sentences/facts.ts'
-import { countUpdates, type GuestsInput } from './guest-notes.ts'
+import { countUpdates, type GuestsInput } from './guest-input.ts'
 import type { PendingImage } from './images/types.ts'
 
 const TAG = /:([^:/]+)$/

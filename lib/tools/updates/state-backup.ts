@@ -2,7 +2,7 @@
 import { toAppError } from '../../base/errors.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { disksIn } from '../../cluster/proxmox/guest-disks.ts'
-import type { StateBackup } from '../../jobs/updates/guest-notes.ts'
+import type { StateBackup } from '../../jobs/updates/guest-input.ts'
 import { planBackup } from '../backups/plan-backup.ts'
 import type { ToolContext } from '../define-tool.ts'
 import { clusterJobsOf } from '../start-job.ts'

@@ -1,11 +1,11 @@
 /** The kind that takes an update on probation back to its old images. Its next step is the rollback, so it has no undo. */
 import { AppError } from '../../../base/errors.ts'
-import { guard } from '../../steps/guard.ts'
 import { removeImages } from '../../updates/images/images.ts'
 import { type ImageUpdate, recreateOld, whyNotOldImages } from '../../updates/images/old-images.ts'
 import { ON_OLD_IMAGES } from '../../updates/probation/store.ts'
 import { refuse, requireGuest } from '../run.ts'
 import type { TrialKind } from '../types.ts'
+import { requireUntouched } from '../whole-guest.ts'
 
 export const oldImagesKind: TrialKind<ImageUpdate> = {
   async keep(run, update) {
@@ -19,8 +19,7 @@ export const oldImagesKind: TrialKind<ImageUpdate> = {
     const { probations, looks } = run.services
     const guest = requireGuest(run)
     const failure = await recreateOld(site, step, guest.ref, update, async () => {
-      const notSince = { mark: guest.mark, events: ['stopped'] } as const
-      await guard(site, step, { guest, notSince, wayBack: { backups: [] }, room: [] })
+      await requireUntouched(run, [])
       // The work in the guest goes on without this job, so the snapshot is kept from here on.
       probations.change(update.run, { isHeld: true, isKept: true })
     })

@@ -4,9 +4,11 @@ import { harmless } from '../../../base/sanitize.ts'
 import type { DataRollback } from '../../../cluster/changes/data/inspect.ts'
 import { machineKey, runOn } from '../../../cluster/machine.ts'
 import type { GuestRef } from '../../../cluster/proxmox/guests.ts'
+import type { Health } from '../../judge/health.ts'
 import { causeIn, installOnce, newRunName } from '../../steps/detached.ts'
 import { defineRecord } from '../../steps/record.ts'
 import type { JobSite, Step } from '../../steps/types.ts'
+import type { OldImages } from '../probation/store.ts'
 import { type Recreation, sourceOf } from './images.ts'
 import { type DockerGuest, list, listPatiently } from './look.ts'
 import { whyNotAsBefore } from './proof.ts'
@@ -26,6 +28,25 @@ const argsOf = ({ run, packages, args: [, , ...projects] }: ImageUpdate): string
   packages.map(({ name, from }) => `${sourceOf(name, from)} ${name}`).join('\n'),
   ...projects,
 ]
+
+/** Returns what the probation of an update remembers for this way back. */
+export const planOldImages = (
+  { args, expected, members }: Recreation,
+  before: Health,
+): OldImages => ({
+  args,
+  expected,
+  members,
+  projects: [...new Set(expected.map(({ project }) => project))],
+  // The owner may change the rest of the guest during the probation.
+  health: {
+    checks: before.checks,
+    units: [],
+    ports: [],
+    containers: before.containers.filter((name) => members.includes(name)),
+    inspected: (before.inspected ?? []).filter(({ name }) => members.includes(name)),
+  },
+})
 
 /** `at` is the time of the update's snapshot (ms). Within the job of the update, no look may have recorded its change yet. */
 export const describeGoingBack = (

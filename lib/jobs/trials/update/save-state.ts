@@ -1,22 +1,24 @@
 /** Backs a guest up before the automatic rollback of its update, so that the rollback discards nothing for good. */
-import { minutes } from '../../base/clock.ts'
-import { AppError } from '../../base/errors.ts'
-import { someOf, timeOfDay } from '../../base/format.ts'
-import { textIn } from '../../base/sites.ts'
-import { SAVED_STATE_NOTE } from '../../cluster/proxmox/storage.ts'
-import { backUp, requireNoOtherBackup } from '../backups/back-up.ts'
-import { findExcludeFiles } from '../backups/exclude-files.ts'
-import { SAVED_STATE_MS } from '../backups/retention.ts'
-import { shutDown } from '../steps/destroy.ts'
-import { type Claim, guard, type Room, requireRoom } from '../steps/guard.ts'
-import { seeGuest } from '../steps/guest-mark.ts'
-import type { JobSite, Step } from '../steps/types.ts'
-import { claimOf, hasBegunGoingBack, requireLittleLoss, type WayBack } from '../steps/way-back.ts'
-import { findInTheWay, requireDeletable } from '../steps/zfs-guard.ts'
-import { type GuestUpdate, record } from './guest-notes.ts'
-import type { UpdateServices } from './services.ts'
-
-const UNPLANNED = 'An earlier version of Jarvis began this update, and has planned no such backup.'
+import { minutes } from '../../../base/clock.ts'
+import { AppError } from '../../../base/errors.ts'
+import { someOf, timeOfDay } from '../../../base/format.ts'
+import { textIn } from '../../../base/sites.ts'
+import { SAVED_STATE_NOTE } from '../../../cluster/proxmox/storage.ts'
+import { backUp, requireNoOtherBackup } from '../../backups/back-up.ts'
+import { findExcludeFiles } from '../../backups/exclude-files.ts'
+import { SAVED_STATE_MS } from '../../backups/retention.ts'
+import { shutDown } from '../../steps/destroy.ts'
+import { type Claim, guard, requireRoom } from '../../steps/guard.ts'
+import { seeGuest } from '../../steps/guest-mark.ts'
+import {
+  claimOf,
+  hasBegunGoingBack,
+  requireLittleLoss,
+  type WayBack,
+} from '../../steps/way-back.ts'
+import { findInTheWay, requireDeletable } from '../../steps/zfs-guard.ts'
+import type { TrialRun } from '../types.ts'
+import { record, type UpdatePart } from './record.ts'
 
 /** The other services of the guest are down for this backup, so a longer one is for the owner to choose. */
 const SAVES_MINUTES = 30
@@ -32,72 +34,55 @@ const waitForOwner = (label: string, why: string): AppError =>
 
 /** A snapshot takes back what these files keep out of a backup to a Proxmox Backup Server. */
 const requireNoExcludeFiles = async (
-  site: JobSite,
-  { signal }: Step,
-  { label, ref }: GuestUpdate,
+  { site, step }: TrialRun,
+  { label, ref }: UpdatePart,
   storage: string,
 ): Promise<void> => {
   if (ref.kind !== 'lxc') return
   const config = (await site.proxmox.storages()).find((one) => one.storage === storage)
   if (config?.type !== 'pbs') return
-  const files = await findExcludeFiles(site, ref, signal)
+  const files = await findExcludeFiles(site, ref, step.signal)
   if (!files) throw waitForOwner(label, 'Jarvis could not search it for .pxarexclude files.')
   if (files.length > 0)
     throw waitForOwner(label, `Its backups leave out what is listed in ${someOf(files)}.`)
 }
 
-/** Throws if the rollback would be refused after the backup, for which the guest would have been off in vain. */
-const requirePossible = async (
-  site: JobSite,
-  step: Step,
-  guest: GuestUpdate,
-  way: WayBack,
-  { storage, room }: { storage: string; room: readonly Room[] },
-): Promise<void> => {
-  await guard(site, step, claimOf(guest, way))
-  if ('snapshot' in way) await requireNoExcludeFiles(site, step, guest, storage)
-  await requireLittleLoss(site, guest, way)
-  if ('snapshot' in way) await findInTheWay(site, guest, way.snapshot)
-  else await requireDeletable(site, guest)
-  await requireRoom(site, guest.ref.node, room).catch((thrown) => {
-    throw thrown?.kind === 'conflict' ? waitForOwner(guest.label, thrown.message) : thrown
-  })
-  await requireNoOtherBackup(site, guest.ref.node)
-}
-
-const announceBackup = (
-  { warnOfDowntime, clock, timeZone }: UpdateServices,
-  site: JobSite,
-  { job }: Step,
-  { label }: GuestUpdate,
-): void => {
-  const end = timeOfDay(clock.now() + minutes(SAVES_MINUTES), timeZone)
-  warnOfDowntime(job, {
-    subject: textIn(site.id, `${label} goes off for a backup, because its update has failed`),
+const announceBackup = ({ services, site, step, guest }: TrialRun): void => {
+  const end = timeOfDay(site.clock.now() + minutes(SAVES_MINUTES), services.timeZone)
+  services.warnOfDowntime(step.job, {
+    subject: textIn(site.id, `${guest.label} goes off for a backup, because its update has failed`),
     text: `Jarvis saves what it has written since the update, then rolls it back and starts it. There is nothing to do. If the backup still runs at ${end}, Jarvis starts the guest again, and asks you.`,
   })
 }
 
 /** Can be repeated. Returns what the rollback relies on from then on. */
-export const saveState = async (
-  services: UpdateServices,
-  site: JobSite,
-  step: Step,
-  guest: GuestUpdate,
-  way: WayBack,
-): Promise<Claim> => {
-  const { label, ref, stateBackup = { whyNot: UNPLANNED } } = guest
-  if ('whyNot' in stateBackup) throw waitForOwner(label, stateBackup.whyNot)
-  const { storage, staysOn } = stateBackup
+export const saveState = async (run: TrialRun, guest: UpdatePart, way: WayBack): Promise<Claim> => {
+  const { services, site, step } = run
+  const { label, ref, stateBackup } = guest
   const claim = claimOf(guest, way)
+  if ('whyNot' in stateBackup) {
+    // A rollback that has begun is finished, because the guest may be off until its end.
+    if (hasBegunGoingBack(step, ref)) return claim
+    throw waitForOwner(label, stateBackup.whyNot)
+  }
+  const { storage, room, staysOn } = stateBackup
   const tasks = await record.once(step, 'earlier tasks', async () => {
-    await requirePossible(site, step, guest, way, stateBackup)
+    // If the rollback were refused after the backup, the guest would have been off in vain.
+    await guard(site, step, claim)
+    if ('snapshot' in way) await requireNoExcludeFiles(run, guest, storage)
+    await requireLittleLoss(site, guest, way)
+    if ('snapshot' in way) await findInTheWay(site, guest, way.snapshot)
+    else await requireDeletable(site, guest)
+    await requireRoom(site, ref.node, room).catch((thrown) => {
+      throw thrown?.kind === 'conflict' ? waitForOwner(label, thrown.message) : thrown
+    })
+    await requireNoOtherBackup(site, ref.node)
     return (await seeGuest(site, ref)).mark.tasks
   })
   const volid = await record.once(step, 'saved state', async () => {
     const { clock } = site
     const since = await record.once(step, 'saves since', async () => {
-      if (!staysOn) announceBackup(services, site, step, guest)
+      if (!staysOn) announceBackup(run)
       return clock.now()
     })
     if (!staysOn)

@@ -1,51 +1,47 @@
 /** Which snapshots go at the end of an update, and what becomes of its probation. */
 import { dateTime } from '../../../base/format.ts'
-import { UPDATE_SNAPSHOT } from '../../steps/destroy.ts'
-import type { Step } from '../../steps/types.ts'
+import { HAD_NEWER, UPDATE_SNAPSHOT } from '../../steps/destroy.ts'
 import { deleteSnapshots, nameOfWay } from '../../steps/way-back.ts'
-import type { Judged } from '../application/run.ts'
-import { type GuestsInput, type GuestUpdate, notesOf } from '../guest-notes.ts'
-import type { UpdateServices } from '../services.ts'
-import { keepsSnapshot } from './begin.ts'
-import { deleteEarlierBackups } from './earlier-backups.ts'
-import { endOf, isOpen, keepsOldImages } from './store.ts'
+import type { Judged } from '../../updates/application/run.ts'
+import { deleteEarlierBackups } from '../../updates/probation/earlier-backups.ts'
+import { endOf, isOpen, keepsOldImages } from '../../updates/probation/store.ts'
+import { ROLL_BACK, type TrialRun } from '../types.ts'
+import { keepsSnapshot, readUpdate, record, type UpdatePart } from './record.ts'
 
 /** Sentences: `left` says where its state from before is, `staying` what could not be deleted. */
 export type Cleared = { left: string; staying: string[] }
 
 /** Only for an update that has its way back. Can be repeated. `judged`: the verdict on an updater. */
 export const clearUp = async (
-  { probations, clock, timeZone, siteOf }: UpdateServices,
-  step: Step,
-  input: GuestsInput,
-  guest: GuestUpdate,
+  { services: { probations, clock, timeZone }, site, step }: TrialRun,
+  update: UpdatePart,
   judged: Judged | undefined,
 ): Promise<Cleared> => {
-  const { run, ref, mark } = guest
-  const notes = notesOf(step, guest)
-  const { needsUndo, stillBroken, hadNewer, isOnOldImages } = notes
+  const { run, ref, mark } = update
+  const notes = readUpdate(step)
+  const { needsUndo, afterwards, isRolledBack } = notes
+  const stillBroken = afterwards?.text
   const fault = notes.fault !== undefined
   // An updater that has failed may be half done, so all snapshots stay.
   const isUnproven = !fault && judged?.outcome === 'failed'
   const way = notes.way!
-  const all = probations.of(input.site, ref.vmid)
+  const all = probations.of(site.id, ref.vmid)
   const probation = fault ? undefined : all.find((one) => one.run === run && one.hours > 0)
   const isKept = fault
-    ? Boolean(stillBroken) || hadNewer || isOnOldImages || (needsUndo && guest.hasJarvis === true)
-    : isUnproven || keepsSnapshot(input, guest, notes.health!)
+    ? stillBroken || record.of(step, ROLL_BACK)[HAD_NEWER] || (needsUndo && !isRolledBack)
+    : isUnproven || keepsSnapshot(step, update)
   const hasLapsed = step.whyLapsed() !== undefined
   const own = 'snapshot' in way && !isKept && !probation && !hasLapsed ? [way.snapshot] : []
 
   const replacesEarlier = !fault && !hasLapsed && !isUnproven
   const earlier: string[] = []
   for (const name of Object.keys(replacesEarlier ? (mark?.snapshots ?? {}) : {})) {
-    const its = all.find(({ snapshot, isRolledBack }) => snapshot === name && !isRolledBack)
+    const its = all.find((one) => one.snapshot === name && !one.isRolledBack)
     // What has failed since that update was not checked by this one.
     if (its && (its.isHeld || clock.now() < endOf(its)))
       probations.change(its.run, { isKept: false })
     else if (UPDATE_SNAPSHOT.test(name)) earlier.push(name)
   }
-  const site = siteOf(input.site)
   const staying = await deleteSnapshots(site, step, ref, [...own, ...earlier])
 
   const deleted = staying.length === 0 ? [...own, ...earlier] : []
@@ -63,12 +59,12 @@ export const clearUp = async (
     if (isRedone || (hasLostSnapshot && !one.isHeld && !keepsOldImages(one)))
       probations.remove(one.run)
   }
-  if (replacesEarlier && guest.coversBackups && 'restore' in way) {
+  if (replacesEarlier && update.coversBackups && 'restore' in way) {
     const needed = all.filter(isOpen).flatMap(({ backup }) => backup ?? [])
     const newest = way.restore.backup
     staying.push(...(await deleteEarlierBackups(site, step, ref, { newest, needed })))
   }
-  if (isUnproven) probations.change(run, { isKept })
+  if (isUnproven) probations.change(run, { isKept: true })
   if (fault && !needsUndo) probations.remove(run)
   else if (!stillBroken)
     probations.change(run, { hasWorked: true, awaited: undefined, isHeld: false })
