@@ -284,7 +284,6 @@ export const updateScripts: Record<string, Script> = {
     for (const one of docker.containers) if (names.includes(one.name)) docker.start(one)
     return lines(...names)
   },
-  'copy-start': (...call) => updateScripts['updates-start']!(...call),
   'updates-old-code': (_, place) => lines(...findOld(place)),
   'updates-restart': detached(restartOld),
 }

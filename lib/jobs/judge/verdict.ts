@@ -1,6 +1,6 @@
-/** The one judge of restarts, reverts, edits, updates and restores. It watches a guest until it works or its time is up. */
+/** The one judge of restarts, reverts, edits, updates, restores and copies. It watches a guest until it works or its time is up. */
 
-import { hours, minutes, seconds, sleep } from '../../base/clock.ts'
+import { type Clock, hours, minutes, seconds, sleep } from '../../base/clock.ts'
 import { AppError, toAppError } from '../../base/errors.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import { LASTS_MS } from '../../cluster/inside/types.ts'
@@ -38,11 +38,11 @@ const PATIENCE_MS: Record<FaultKind, number> = {
   unseen: minutes(2),
 }
 /** A guest checks its file systems, and systemd waits up to two minutes for the network. */
-const BOOTS_MS = minutes(5)
+export const BOOTS_MS = minutes(5)
 /** A kind must have decided for this long, because the diagnosis lags behind the service. */
 const CONFIRMS_MS = seconds(45)
 /** A service that crashes right after its start must not pass. */
-const HOLDS_MS = seconds(4)
+export const HOLDS_MS = seconds(4)
 /** A repaired service has just failed, so its check must pass for longer. */
 export const CURES_MS = seconds(12)
 /** How long another version must work. It may crash only with its first task, or after a migration. */
@@ -181,6 +181,56 @@ export const chooseHold = (goal: Goal | undefined): number => {
   return goal.services.some(({ ports }) => ports) ? LASTS_MS : CURES_MS
 }
 
+/** One look. Without faults, it must stay so for `holdsMs`. */
+export type Observation = { faults: Fault[]; holdsMs?: number }
+
+/** The last look, and for how long it has had no fault, or the kind of fault whose time is up. */
+type Weighed<Seen> = { seen: Seen; heldMs: number; kind?: FaultKind; doubt?: string | undefined }
+
+/** Repeats a look until it has shown no fault for long enough, or the time of its fault is up. */
+export const weighLooks = async <Seen extends Observation>(
+  clock: Clock,
+  step: Pick<Step, 'signal' | 'report'>,
+  observe: () => Promise<Seen>,
+  { hasBooted, isImpatient }: Pick<Options, 'hasBooted' | 'isImpatient'>,
+): Promise<Weighed<Seen>> => {
+  const began = clock.monotonic()
+  /** For how long each kind has decided so far. */
+  const spentMs = new Map<FaultKind, number>()
+  let lookedAt = began
+  /** What has failed during a slow start gets its whole time after that. */
+  let startedAt = began
+  let wellSince: number | undefined
+
+  const isTimeUp = (kind: FaultKind, waitedMs: number): boolean => {
+    const bootsMs = hasBooted && kind !== 'final' ? BOOTS_MS : 0
+    const isConfirmed = spentMs.get(kind)! >= Math.min(PATIENCE_MS[kind], CONFIRMS_MS)
+    return isConfirmed && waitedMs >= Math.max(PATIENCE_MS[kind], bootsMs)
+  }
+
+  while (true) {
+    const seen = await observe()
+    const [kind, at] = [decidingKind(seen.faults), clock.monotonic()]
+    if (kind) {
+      wellSince = undefined
+      spentMs.set(kind, (spentMs.get(kind) ?? 0) + at - lookedAt)
+      step.report(`waits: ${describeFaults(seen.faults)}`)
+      if (kind === 'starting') startedAt = at
+      const followsStart = kind === 'broken' || kind === 'lasting' || kind === 'further'
+      const since = followsStart && at - began < PATIENCE_MS.starting ? startedAt : began
+      const isOver = isImpatient && kind !== 'final' ? isImpatient() : isTimeUp(kind, at - since)
+      // A service that has failed without its database may stay down when that is back.
+      const doubt = DOUBTS[spentMs.has('elsewhere') ? 'elsewhere' : kind]
+      if (isOver) return { seen, heldMs: 0, kind, doubt }
+    } else {
+      wellSince ??= at
+      if (at - wellSince >= (seen.holdsMs ?? HOLDS_MS)) return { seen, heldMs: at - wellSince }
+    }
+    lookedAt = at
+    await sleep(clock, pauseAfter(at - began), step.signal)
+  }
+}
+
 /**
  * Answers "works" once the goal and all that worked `before` have held for `holdsMs`. Throws `busy` while the guest
  * is locked, and `unreachable` if it cannot be seen after an update, so that the step is repeated.
@@ -199,39 +249,9 @@ export const awaitVerdict = async (
     hasOtherError,
   }: Options = {},
 ): Promise<Verdict> => {
-  const { clock } = site
   const findFaults = watchFaults(site, step, ref, goal ? addGoal(before, goal) : before, goal)
-  const began = clock.monotonic()
-  /** For how long each kind has decided so far. */
-  const spentMs = new Map<FaultKind, number>()
-  let lookedAt = began
-  /** What has failed during a slow start gets its whole time after that. */
-  let startedAt = began
-  let wellSince: number | undefined
   let hasWorked = false
   let hasStarted = !hasBooted && !hasNewDocker
-
-  const isTimeUp = (kind: FaultKind, waitedMs: number): boolean => {
-    const bootsMs = hasBooted && kind !== 'final' ? BOOTS_MS : 0
-    const isConfirmed = spentMs.get(kind)! >= Math.min(PATIENCE_MS[kind], CONFIRMS_MS)
-    return isConfirmed && waitedMs >= Math.max(PATIENCE_MS[kind], bootsMs)
-  }
-
-  const verdictOn = async (kind: FaultKind, text: string): Promise<Verdict> => {
-    // A backup may have stopped or frozen it.
-    const hasApi = ref.kind !== 'node' && !site.cluster.guest(ref.vmid)?.isSeenBySsh
-    const lock = hasApi && (await site.proxmox.guests.status(ref)).lock
-    if (lock) throw new AppError('busy', `${ref.vmid} is locked (${harmless(lock, 40)}).`)
-    if (kind === 'unseen' && !goal)
-      throw new AppError('unreachable', `Whether ${ref.vmid} works is unknown: ${text}.`, {
-        next: 'Look at the guest, then retry this step.',
-      })
-    // A service that has failed without its database may stay down when that is back.
-    const doubt = DOUBTS[spentMs.has('elsewhere') ? 'elsewhere' : kind]
-    if (doubt) return { is: 'unsure', text, doubt }
-    const hasGotFurther = goal?.isLocal && (await hasOtherError?.())
-    return hasGotFurther ? { is: 'unsure', text, doubt: OTHER_ERROR } : { is: 'broken', text }
-  }
 
   const weigh = (fault: Fault): Fault => {
     const kind = goal ? weighFault(fault, before, goal) : fault.kind
@@ -239,27 +259,26 @@ export const awaitVerdict = async (
     // A service that has not run since the change was stopped by the change itself.
     return { ...fault, kind: kind === 'stopped' && isTouched && !hasWorked ? 'broken' : kind }
   }
-
-  while (true) {
+  const observe = async (): Promise<Observation> => {
     if (!hasStarted) hasStarted = await startByHand(site, step, ref, before)
     const faults = (await findFaults()).map(weigh)
-    const [kind, at] = [decidingKind(faults), clock.monotonic()]
-    if (kind) {
-      wellSince = undefined
-      spentMs.set(kind, (spentMs.get(kind) ?? 0) + at - lookedAt)
-      const text = describeFaults(faults)
-      step.report(`waits: ${text}`)
-      if (kind === 'starting') startedAt = at
-      const followsStart = kind === 'broken' || kind === 'lasting' || kind === 'further'
-      const since = followsStart && at - began < PATIENCE_MS.starting ? startedAt : began
-      const isOver = isImpatient && kind !== 'final' ? isImpatient() : isTimeUp(kind, at - since)
-      if (isOver) return verdictOn(kind, text)
-    } else {
-      hasWorked = true
-      wellSince ??= at
-      if (at - wellSince >= holdsMs) return { is: 'works' }
-    }
-    lookedAt = at
-    await sleep(clock, pauseAfter(at - began), step.signal)
+    hasWorked ||= faults.length === 0
+    return { faults, holdsMs }
   }
+
+  const patience = { hasBooted, isImpatient }
+  const { seen, kind, doubt } = await weighLooks(site.clock, step, observe, patience)
+  if (!kind) return { is: 'works' }
+  const text = describeFaults(seen.faults)
+  // A backup may have stopped or frozen it.
+  const hasApi = ref.kind !== 'node' && !site.cluster.guest(ref.vmid)?.isSeenBySsh
+  const lock = hasApi && (await site.proxmox.guests.status(ref)).lock
+  if (lock) throw new AppError('busy', `${ref.vmid} is locked (${harmless(lock, 40)}).`)
+  if (kind === 'unseen' && !goal)
+    throw new AppError('unreachable', `Whether ${ref.vmid} works is unknown: ${text}.`, {
+      next: 'Look at the guest, then retry this step.',
+    })
+  if (doubt) return { is: 'unsure', text, doubt }
+  const hasGotFurther = goal?.isLocal && (await hasOtherError?.())
+  return hasGotFurther ? { is: 'unsure', text, doubt: OTHER_ERROR } : { is: 'broken', text }
 }

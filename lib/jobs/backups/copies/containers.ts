@@ -1,21 +1,15 @@
 /** Starts the Docker containers of a copy that no restart policy starts. */
 
-import { seconds } from '../../../base/clock.ts'
-import { IS_HOME_ASSISTANT_OS } from '../../../cluster/inside/home-assistant.ts'
 import { lookInto } from '../../../cluster/inside/look.ts'
 import type { Inside } from '../../../cluster/inside/types.ts'
-import { guestScript, runOn } from '../../../cluster/machine.ts'
+import { runOn } from '../../../cluster/machine.ts'
 import type { GuestRef } from '../../../cluster/proxmox/guests.ts'
 import { isRunning } from '../../steps/power.ts'
+import { START } from '../../steps/start-containers.ts'
 import type { JobSite } from '../../steps/types.ts'
 
-/** Its arguments are containers. */
-const START = guestScript(
-  'copy-start',
-  `if ${IS_HOME_ASSISTANT_OS}; then exit; fi
-timeout -s KILL 100 docker start "$@"`,
-)
-const START_MS = seconds(120)
+/** The exit code of `timeout -s KILL`. */
+const KILLED = 137
 
 /** Returns their names, or undefined if the guest is off or does not tell. */
 export const listRunningContainers = async (
@@ -52,9 +46,9 @@ export const createContainerStarter = (
       .filter(({ name, end }) => (running ? running.includes(name) : end?.wasCutOff))
       .map(({ name }) => name)
     if (names.length === 0) return names
-    // The checks tell if one of them has not started.
-    await runOn(ssh, copy, { script: START, args: names, timeoutMs: START_MS, signal })
-    for (const name of names) started.add(name)
+    // The checks tell if one of them has not started. On a slow node, the next look starts those that had no turn.
+    const { code } = await runOn(ssh, copy, { script: START, args: names, signal })
+    if (code !== KILLED) for (const name of names) started.add(name)
     return names
   }
 }

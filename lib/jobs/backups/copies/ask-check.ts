@@ -1,4 +1,4 @@
-/** Judges one check of a guest inside its copy. */
+/** Puts the question of one check of a guest to its copy, from inside. */
 import { keyOf } from '../../../base/keys.ts'
 import { nameOf } from '../../../base/sanitize.ts'
 import { parseRef } from '../../../base/sites.ts'
@@ -10,23 +10,17 @@ import type { JobSite } from '../../steps/types.ts'
 import { isRemoteSite } from './remote-sites.ts'
 import type { Copy } from './store.ts'
 
-export type Asking = {
+type Asking = {
   site: JobSite
   ssh: NonNullable<JobSite['ssh']>
   copy: Copy
   signal: AbortSignal
 }
 
-/** `isFinal`: systemd has given up. */
-export type CopyFault = {
-  text: string
-  isFinal?: boolean
-  isStarting?: boolean
-  status?: number
-}
+type CopyFault = { text: string; kind?: 'final'; status?: number }
 
 /** With `starts`, the service runs, but Jarvis could not put the question of its check to it. */
-type Verdict = 'passes' | 'starts' | CopyFault
+type Answer = 'passes' | 'starts' | CopyFault
 
 /** A proxy answers with these if it cannot reach the application. */
 const GATEWAY_ERRORS = [502, 503, 504]
@@ -51,7 +45,7 @@ const askService = async (
   check: Check,
   address: string | undefined,
   port?: number,
-): Promise<Verdict> => {
+): Promise<Answer> => {
   if (check.lacksSecrets) return 'starts'
   const question = { check, port, address, limitS: check.timeoutSeconds, isExact: true }
   const answer = await askInside({ ssh, guest: copy, signal }, question)
@@ -62,13 +56,8 @@ const askService = async (
   if (port && isOtherAnswer && status < 500) return 'starts'
   if (is === 'no-keyword') return { text: describeWrongPage(check) }
   if (is !== 'error') return { text: 'no answer' }
-  const isStarting = status === 503
-  if (!check.protocol) return { text: `HTTP ${status}`, isStarting, status }
-  return {
-    text: isStarting ? 'not ready for clients' : 'refuses writes',
-    isStarting,
-    status,
-  }
+  if (!check.protocol) return { text: `HTTP ${status}`, status }
+  return { text: status === 503 ? 'not ready for clients' : 'refuses writes', status }
 }
 
 const listOwnPorts = (state: CheckState, inside: Inside | undefined): number[] =>
@@ -84,45 +73,45 @@ const askOwnPorts = async (
   state: CheckState,
   inside: Inside,
   vmid: number,
-): Promise<Verdict> => {
+): Promise<Answer> => {
   const { site } = asking
   const { check } = state
   const ports = listOwnPorts(state, inside)
   if (check.type !== 'http' && !check.protocol && ports.length > 0) return 'passes'
-  let verdict: Verdict =
+  let answer: Answer =
     ports.length < listOwnPorts(state, site.insideOf(keyOf('guest', vmid))).length
       ? CLOSED
       : 'starts'
   for (const port of ports) {
-    const answer = await askService(
+    const own = await askService(
       asking,
       check,
       site.addressOf(vmid),
       port === check.port ? undefined : port,
     )
     // Its other ports, such as one for metrics, may work although the application does not.
-    if (typeof answer !== 'string' && (answer.status ?? 0) >= 500) return answer
-    if (answer !== 'starts' && verdict !== 'passes') verdict = answer
+    if (typeof own !== 'string' && (own.status ?? 0) >= 500) return own
+    if (own !== 'starts' && answer !== 'passes') answer = own
   }
-  return verdict
+  return answer
 }
 
 /**
  * A DNS server cannot resolve here, so it passes if it runs. Its port may stay closed: the copy gets no
  * address by DHCP, and dnsmasq waits for one.
  */
-export const judgeCheck = async (
+export const askCheck = async (
   asking: Asking,
   state: CheckState,
   inside: Inside,
-): Promise<Verdict> => {
+): Promise<Answer> => {
   const { check, owner, guestAddress } = state
   const named = namedOwner(state)
   const protocol = check.type === 'dns' ? 'udp' : 'tcp'
   const isOpen = inside.ports.some((one) => one.port === check.port && one.protocol === protocol)
   const isActive = owner !== undefined && /^(?:active|running)$/.test(stateOf(owner, inside) ?? '')
   if ((named || !isOpen) && owner && stateOf(owner, inside) === 'failed')
-    return { text: `${nameOf(owner.name)} has failed`, isFinal: true }
+    return { text: `${nameOf(owner.name)} has failed`, kind: 'final' }
   if (named && !isActive) return { text: `${nameOf(named.name)} does not run` }
   if (check.type === 'dns' && isActive) return 'passes'
   const vmid = Number(parseRef(check.guest ?? '').name)
@@ -130,7 +119,7 @@ export const judgeCheck = async (
   if (named && !isDirect) return askOwnPorts(asking, state, inside, vmid)
   if (!isOpen) return CLOSED
   if (check.type !== 'http' && !check.protocol) return 'passes'
-  const verdict = await askService(asking, check, check.host)
-  const isCutOff = typeof verdict !== 'string' && GATEWAY_ERRORS.includes(verdict.status ?? 0)
-  return isCutOff && (await isRemoteSite(asking.site, vmid, check)) ? 'starts' : verdict
+  const answer = await askService(asking, check, check.host)
+  const isCutOff = typeof answer !== 'string' && GATEWAY_ERRORS.includes(answer.status ?? 0)
+  return isCutOff && (await isRemoteSite(asking.site, vmid, check)) ? 'starts' : answer
 }

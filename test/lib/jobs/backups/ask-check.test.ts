@@ -7,7 +7,7 @@ import * as assert from 'uvu/assert'
 import { systemClock } from '../../../../lib/base/clock.ts'
 import { checkOf } from '../../../../lib/cluster/checks/define.ts'
 import { runCheck } from '../../../../lib/cluster/checks/run/run.ts'
-import { judgeCheck } from '../../../../lib/jobs/backups/copies/judge-check.ts'
+import { askCheck } from '../../../../lib/jobs/backups/copies/ask-check.ts'
 import { missing, suiteNeeding } from '../../../support/requirements.ts'
 
 const test = suiteNeeding('a check in a copy', missing('curl'))
@@ -43,7 +43,7 @@ const judge = async (port: number, path: string, settings: object, ssh: object =
   // Without a VMID, the script enters no other network.
   const copy = { kind: 'lxc', node: 'pve', vmid: '' }
   const asking = { ssh, copy, site: { addressOf: () => '127.0.0.1' } }
-  const inside = await judgeCheck(asking, { check }, { ports: [{ port, protocol: 'tcp' }] })
+  const inside = await askCheck(asking, { check }, { ports: [{ port, protocol: 'tcp' }] })
   return { inside, outside: (await runCheck(check, systemClock)).code }
 }
 
@@ -102,7 +102,7 @@ test('a proxy that cannot reach another machine has not failed, but one that lac
       hasDocker: () => hasDocker,
     }
     const ssh = { exec: async () => ({ code: 0, stdout: `page \nfound ${status} 0.1 0.1 0\n` }) }
-    const verdict = await judgeCheck({ ssh, site, copy: { kind: 'lxc' } }, { check }, { ports })
+    const verdict = await askCheck({ ssh, site, copy: { kind: 'lxc' } }, { check }, { ports })
     assert.is(verdict.text ?? verdict, wanted, host)
   }
 })
