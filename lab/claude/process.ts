@@ -17,7 +17,7 @@ export const startProcess = (clock: Clock, script: string, change: Agent['change
   const stopping = new AbortController()
   const { signal } = stopping
   let output = Buffer.alloc(0)
-  let state = 'runs'
+  let state = 'running'
   let turns = 0
 
   const write = (event: object) => {
@@ -67,15 +67,15 @@ export const startProcess = (clock: Clock, script: string, change: Agent['change
         : { is_error: true, result: messageOf(error) },
     )
     .then((end) => {
-      if (state === 'lost') return
-      state = '0'
+      if (state === 'died') return
+      state = 'exit 0'
       write({ type: 'result', subtype: 'success', num_turns: turns + 1, ...end })
     })
 
   return {
     /** Its state in the first line, then its output from an offset (bytes) on. */
     async read(offset: number): Promise<string> {
-      if (state === 'runs' && output.length <= offset) {
+      if (state === 'running' && output.length <= offset) {
         const cancel = clock.after(WAIT_MS, () => events.emit('output'))
         await once(events, 'output').finally(cancel)
       }
@@ -85,7 +85,7 @@ export const startProcess = (clock: Clock, script: string, change: Agent['change
     stop: () => stopping.abort(),
     /** The container stopped. */
     vanish() {
-      if (state === 'runs') state = 'lost'
+      if (state === 'running') state = 'died'
       stopping.abort()
       events.emit('output')
     },

@@ -47,17 +47,17 @@ export const createPlayedScripts = (
 
   const read = async (name: string, offset: number): Promise<string> => {
     const script = scripts.get(name)
-    if (!script) return 'none - \n'
+    if (!script) return 'died,\n'
     const rest = script.output.slice(offset)
     const left = script.endsAt - clock.now()
     if (left > 0 && rest === '') await sleep(clock, Math.min(left, WAIT_MS))
     const state =
       script.endsAt === Number.NEGATIVE_INFINITY
-        ? 'lost -'
+        ? 'died'
         : clock.now() < script.endsAt
-          ? 'running -'
-          : `ended ${script.code}`
-    return `${state} ${script.hash}\n${rest}`
+          ? 'running'
+          : `exit ${script.code}`
+    return `${state},${script.hash}\n${rest}`
   }
 
   return {

@@ -1,7 +1,8 @@
 /** The detached runner on a real sshd: lost connections, restarts, signals, a full disk. */
 
 import * as assert from 'uvu/assert'
-import { createRunner, type ProcessEnd, type Runner } from '../../lib/workspaces/agents/runner.ts'
+import type { RunEnd } from '../../lib/cluster/detach.ts'
+import { createRunner, type Runner } from '../../lib/workspaces/agents/runner.ts'
 import { type Stage, stage } from '../lib/cluster/ssh/ssh-client.ts'
 import { type Beat, ends, playedClaude, says, start } from '../support/played-claude.ts'
 import { suiteNeeding } from '../support/requirements.ts'
@@ -28,7 +29,7 @@ runs.after(async (t) => {
 
 const readAll = async (runner: Runner, name: string, from = 0) => {
   const pieces: Buffer[] = []
-  let end: ProcessEnd | undefined
+  let end: RunEnd | undefined
   for (let offset = from; end === undefined; ) {
     const piece = await runner.read(at(name), offset)
     pieces.push(piece.bytes)

@@ -1,10 +1,10 @@
 /** Runs the work of an update in a guest or on a node. It is detached, so nothing here can interrupt it. */
 
 import { randomBytes } from 'node:crypto'
-import { minutes, seconds, sleep } from '../../base/clock.ts'
+import { minutes } from '../../base/clock.ts'
 import { AppError, toAppError } from '../../base/errors.ts'
 import { explain, quoteLine } from '../../base/failures/decisive-lines.ts'
-import { DETACH } from '../../cluster/detach.ts'
+import { DETACH, followRun, type Piece, toPiece } from '../../cluster/detach.ts'
 import { guestScript, type Machine, runOn } from '../../cluster/machine.ts'
 import { describeBroken, parseBroken } from '../updates/repositories.ts'
 import { isRunning } from './power.ts'
@@ -41,8 +41,7 @@ END
   systemd-run -q -p KillMode=process /bin/sh "$dir.sh" "$dir" "$@" 2>/dev/null || detach sh "$dir.sh" "$dir" "$@"
 fi
 await_pid 10 || exit ${CANNOT_WRITE}
-if is_running; then state=running; else state=died; fi
-[ -s "$dir/exit" ] && state="exit $(cat "$dir/exit")"
+state=$(print_state)
 echo "$state"
 tail -c +$((known + 1)) "$dir/log" 2>/dev/null | head -c ${LOG_BYTES} | base64 | tr -d '\\n'; echo
 [ "$state" != 'exit 0' ] || [ ! -e "$dir/plan" ] || grep -v '^Conf ' "$dir/plan"
@@ -91,40 +90,46 @@ export const follow = async (
   { script, name, args, folder = FOLDER }: DetachedRun,
   onAnswer?: () => void,
 ): Promise<Ended> => {
-  const { clock } = site
-  const began = clock.monotonic()
-  let [known, heardAt, end] = [0, began, '']
-  for (;;) {
+  const { signal } = step
+  let [tail, plan, cause] = ['', '', '']
+  const read = async (known: number): Promise<Piece> => {
     const ran = await runOn(site.ssh, machine, {
       script,
       args: [name, `${known}`, ...args],
-      signal: step.signal,
+      signal,
     }).catch((thrown) => ({ code: null, stdout: '', stderr: toAppError(thrown).message }))
-    step.signal.throwIfAborted()
-    const [head, state, code, more = ''] =
-      /^(running|died|exit (\d+))\n(\S*)\n/.exec(ran.stdout) ?? []
-    if (ran.code === CANNOT_WRITE)
-      return { code: UNCHANGED, cause: `${folder} cannot be written. Is the disk full?`, plan: '' }
-    if (ran.code === 0 && head) {
-      onAnswer?.()
-      const bytes = Buffer.from(more, 'base64')
-      if (bytes.length > 0) step.log(bytes.toString())
-      end = (end + bytes.toString()).slice(-LOG_BYTES)
-      known += bytes.length
-      heardAt = clock.monotonic()
-      if (bytes.length === LOG_BYTES) continue
-      if (state === 'died') return { code: undefined, cause: 'it was killed', plan: '' }
-      if (code && 'truncated' in ran && ran.truncated)
-        return { code: undefined, cause: TOO_LONG, plan: '' }
-      if (code) return { code: +code, cause: causeIn(end), plan: ran.stdout.slice(head.length) }
-    } else if (machine.kind !== 'node' && !(await isRunning(site, machine).catch(() => true)))
-      return { code: undefined, cause: 'the guest has stopped', plan: '' }
-    else if (clock.monotonic() - heardAt > SILENCE_MS)
-      throw new AppError('failed', `It no longer answers: ${causeIn(ran.stderr)}`, {
-        next: `The package manager may still run; its log is ${folder}/${name}/log. Retry this step to follow it again.`,
-      })
-    await sleep(clock, clock.monotonic() - began < seconds(10) ? 500 : seconds(2), step.signal)
+    if (ran.code === CANNOT_WRITE) {
+      cause = `${folder} cannot be written. Is the disk full?`
+      return { bytes: Buffer.alloc(0), end: { code: UNCHANGED } }
+    }
+    const [head, state = '', more = ''] = /^(running|died|exit \d+)\n(\S*)\n/.exec(ran.stdout) ?? []
+    if (ran.code !== 0 || !head) throw new AppError('unreachable', causeIn(ran.stderr))
+    onAnswer?.()
+    plan = ran.stdout.slice(head.length)
+    const piece = toPiece(state, Buffer.from(more, 'base64'), LOG_BYTES)
+    if (!piece.end || !('truncated' in ran && ran.truncated)) return piece
+    cause = TOO_LONG
+    return { ...piece, end: 'lost' }
   }
+  const end = await followRun({
+    clock: site.clock,
+    signal,
+    read,
+    onPiece({ bytes }) {
+      if (bytes.length > 0) step.log(bytes.toString())
+      tail = (tail + bytes.toString()).slice(-LOG_BYTES)
+    },
+    silenceMs: SILENCE_MS,
+    giveUp: ({ message }) =>
+      new AppError('failed', `It no longer answers: ${message}`, {
+        next: `The package manager may still run; its log is ${folder}/${name}/log. Retry this step to follow it again.`,
+      }),
+    isOff: async () =>
+      machine.kind !== 'node' && !(await isRunning(site, machine).catch(() => true)),
+  })
+  if (end === 'off') return { code: undefined, cause: 'the guest has stopped', plan: '' }
+  if (end === 'lost') return { code: undefined, cause: cause || 'it was killed', plan: '' }
+  return { code: end.code, cause: cause || causeIn(tail), plan }
 }
 
 const record = defineRecord<{ 'is confirmed': boolean }>()

@@ -1,9 +1,10 @@
 /** Carries out a plan in a guest, and stores what the run reports. */
-import { hours, seconds, sleep } from '../../base/clock.ts'
+import { hours } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
 import { someOf } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { WorkingVersion } from '../../cluster/changes/working-version.ts'
+import { followRun, type Piece } from '../../cluster/detach.ts'
 import { hasEnded, type Machine, machineKey, runOn } from '../../cluster/machine.ts'
 import type { StorageState } from '../../cluster/state/types.ts'
 import type { JobSite, Step } from '../steps/types.ts'
@@ -13,7 +14,6 @@ import { findDisk, LEAST_FOR_UPDATE, measurePoolRoom, UPDATE_PERCENT } from './r
 import { buildStart, REPORT } from './scripts.ts'
 
 const LONGEST_MS = hours(2)
-const LONGEST_PAUSE_MS = seconds(5)
 
 /** After `signal`, the run goes on by itself. `mustEnd` ends it. */
 type Control = { signal: AbortSignal; mustEnd(): boolean }
@@ -80,8 +80,7 @@ export const runKeeping = async (
       setAsideBytes: 0,
       clearedAt: clock.now(),
     })
-  for (let pauseMs = 500; ; pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
-    await sleep(clock, pauseMs, signal)
+  const read = async (): Promise<Piece> => {
     const isLate = clock.monotonic() - began > LONGEST_MS
     const rows = await ask(REPORT, [isLate || mustEnd() ? 'stop' : 'read'])
     // A copy that hangs is tried again on the next day, like one that has failed.
@@ -90,6 +89,8 @@ export const runKeeping = async (
       key,
       versions.of(key).map((one) => applyReport(one, plan, rows)),
     )
+    // The report is read whole each time, and the run has no other output.
+    const bytes = Buffer.alloc(0)
     if (rows.some(([word]) => word === 'done')) {
       const aside = rows.filter(([word]) => word === 'aside')
       const setAsideBytes = aside.reduce((sum, [, kib]) => sum + toBytes(kib), 0)
@@ -98,10 +99,11 @@ export const runKeeping = async (
         at: clock.now(),
         setAsideBytes,
       })
-      return true
+      return { bytes, end: { code: 0 } }
     }
-    if (!rows.some(([word]) => word === 'running')) return false
+    return { bytes, end: rows.some(([word]) => word === 'running') ? undefined : 'lost' }
   }
+  return typeof (await followRun({ clock, signal, read, silenceMs: 0 })) === 'object'
 }
 
 /** Gives up copies if an update would lack room. Its job takes a snapshot or backup, so it still has a way back. The job's log names them. */

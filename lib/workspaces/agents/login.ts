@@ -6,9 +6,10 @@ import { type Clock, days, minutes, seconds } from '../../base/clock.ts'
 import type { Db } from '../../base/db/db.ts'
 import { AppError, messageOf } from '../../base/errors.ts'
 import type { Log } from '../../base/log.ts'
+import type { RunEnd } from '../../cluster/detach.ts'
 import type { Ssh } from '../../cluster/ssh/ssh.ts'
 import { createLoginHistory, type LoginEntry } from './login-history.ts'
-import { createRunner, labelled, type ProcessEnd } from './runner.ts'
+import { createRunner, labelled } from './runner.ts'
 import type { ClaudeTarget, ClaudeTargets } from './types.ts'
 
 export type LoginStatus = {
@@ -110,7 +111,7 @@ export const createClaudeLogin = (options: Options): ClaudeLogin => {
     busy.add(name)
     return work().finally(() => busy.delete(name))
   }
-  const whyFailed = async (target: ClaudeTarget, end: ProcessEnd | undefined, by: string) => {
+  const whyFailed = async (target: ClaudeTarget, end: RunEnd | undefined, by: string) => {
     history.add(target.name, 'failed', by)
     const said = await runner.errors(refOf(target))
     await cancel(target)

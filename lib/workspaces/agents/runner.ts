@@ -4,6 +4,7 @@
  * repeated.
  */
 import { AppError } from '../../base/errors.ts'
+import { type Piece, toPiece } from '../../cluster/detach.ts'
 import type { ExecResult } from '../../cluster/ssh/exec.ts'
 import type { Ssh } from '../../cluster/ssh/ssh.ts'
 
@@ -22,15 +23,6 @@ export type Launch = {
   mcp?: string | undefined
   /** A certificate authority that it trusts besides the usual ones, as PEM. */
   authority?: string | undefined
-}
-
-/** `lost`: it is gone without an exit code, as after a restart of the container. */
-export type ProcessEnd = { code: number } | 'lost'
-
-export type Piece = {
-  bytes: Buffer
-  /** Only with the last piece. */
-  end?: ProcessEnd | undefined
 }
 
 export type Runner = {
@@ -123,9 +115,7 @@ export const createRunner = (ssh: Pick<Ssh, 'exec'>): Runner => {
       // The first line says whether it still ran before the rest was read.
       const line = result.bytes.indexOf(10)
       const state = result.bytes.toString('latin1', 0, line)
-      const bytes = result.bytes.subarray(line + 1)
-      const isOver = state !== 'runs' && bytes.length < PIECE_BYTES
-      return { bytes, ...(isOver && { end: state === 'lost' ? state : { code: Number(state) } }) }
+      return toPiece(state, result.bytes.subarray(line + 1), PIECE_BYTES)
     },
     async restOfLine(ref, offset) {
       const count = `tail -c +${offset + 1} "$d/out" | head -n 1 | tr -d '\\n' | wc -c`
@@ -189,11 +179,11 @@ exec 8>"$d/lock"; flock 8
 setsid -f sh -c ${quoted(LAUNCHER)} "$d" </dev/null >/dev/null 2>&1`
 
 const readScript = (offset: number): string => `cd "$d" 2>/dev/null && [ -e out ] || exit ${GONE}
-s=runs; ! flock -n lock true || s=lost
-i=0; while [ $s = runs ] && [ ! -e rc ] && [ "$(stat -c %s out)" -le ${offset} ] && [ $i -lt ${WAIT_ROUNDS} ]
+s=running; ! flock -n lock true || s=died
+i=0; while [ $s = running ] && [ ! -e rc ] && [ "$(stat -c %s out)" -le ${offset} ] && [ $i -lt ${WAIT_ROUNDS} ]
 do i=$((i+1)); sleep 0.25; done
-[ ! -e rc ] || s=$(cat rc)
-echo $s; tail -c +${offset + 1} out | head -c ${PIECE_BYTES}`
+[ ! -e rc ] || s="exit $(cat rc)"
+echo "$s"; tail -c +${offset + 1} out | head -c ${PIECE_BYTES}`
 
 /** Signals go only to a process that still holds its lock: its number may belong to another one by now. */
 const END_GROUP = `end() { [ -e "$0/lock" ] && [ ! -e "$0/rc" ] && ! flock -n "$0/lock" true && kill -s "$1" -- "-$p"; }

@@ -4,13 +4,14 @@
  */
 import { setImmediate } from 'node:timers/promises'
 import { agentOf } from '../../base/agents.ts'
-import { type Clock, seconds, sleep } from '../../base/clock.ts'
-import { AppError, toAppError } from '../../base/errors.ts'
+import type { Clock } from '../../base/clock.ts'
+import { AppError } from '../../base/errors.ts'
+import { followRun, type Piece, type RunEnd } from '../../cluster/detach.ts'
 import { driverOf } from './drivers/driver.ts'
 import { createLineReader, type OutputLine } from './lines.ts'
 import { createLoopDetector, MAX_REPEATS } from './loops.ts'
 import type { ClaudeEvent, ModelUsage, TurnOutcome } from './protocol.ts'
-import type { ProcessEnd, ProcessRef, Runner } from './runner.ts'
+import type { ProcessRef, Runner } from './runner.ts'
 import type { RunProgress, RunStore } from './store.ts'
 import type { ClaudeQuestion, ClaudeRun } from './types.ts'
 
@@ -33,7 +34,6 @@ export type Watcher = {
 
 export type WatchEnd = { outcome: TurnOutcome | 'lost'; text: string }
 
-const RETRIES_S = [1, 2, 5, 10, 30]
 /** The API may be overloaded for a moment. */
 const STUCK_AFTER_RETRIES = 3
 
@@ -56,10 +56,16 @@ export const watchRun = async (
     state.remember(driverOf(run.options).readEvents(line))
   }
   if (state.result) state.closeInput()
-  for (;;) {
-    const piece = await readPatiently(watcher, { run, ref }, reader.position(), signal)
-    if (!piece) return state.result ?? STOPPED
-    const { bytes, end } = piece
+  let isStuck = false
+  const onSilence = ({ message }: AppError): void => {
+    const text = `${message} Trying again.`
+    isStuck = true
+    watcher.report(text)
+    store.change(run.id, { state: 'stuck', text })
+  }
+  const onPiece = async ({ bytes, end }: Piece): Promise<void> => {
+    if (isStuck) store.change(run.id, { state: activeState(store, run), text: '' })
+    isStuck = false
     for (const line of reader.read(bytes)) {
       countOutput(line.text)
       state.take(line)
@@ -68,14 +74,22 @@ export const watchRun = async (
       signal.throwIfAborted()
     }
     if (reader.isTooLong()) reader.skip(await runner.restOfLine(ref, reader.position()))
-    if (end !== undefined)
-      return (
-        state.result ?? noResult(store.require(run.id), end, watcher.mask(await runner.errors(ref)))
-      )
     // On a full disk its output is lost, and it would work and spend unseen.
-    if (bytes.length === 0 && DISK_FULL.test(await runner.errors(ref).catch(() => '')))
+    if (!end && bytes.length === 0 && DISK_FULL.test(await runner.errors(ref).catch(() => '')))
       state.stop('failed', diskFull(run))
   }
+  const end = await followRun({
+    clock: watcher.clock,
+    signal,
+    read: () => runner.read(ref, reader.position(), signal),
+    isWaiting: true,
+    onPiece,
+    silenceMs: Infinity,
+    onSilence,
+    isOff: watcher.isOff,
+  })
+  if (state.result || end === 'off') return state.result ?? STOPPED
+  return noResult(store.require(run.id), end, watcher.mask(await runner.errors(ref)))
 }
 
 /** Characters of a run. A short line counts as `LEAST_LINE`, because each takes a transaction. */
@@ -98,35 +112,10 @@ const diskFull = ({ environment }: ClaudeRun) => `The disk of ${environment} is 
 
 const STOPPED: WatchEnd = { outcome: 'lost', text: 'Its environment was stopped.' }
 
-/** A lost connection is no end: the run goes on without us. Undefined if the environment is off. */
-const readPatiently = async (
-  { clock, runner, store, report, isOff }: Watcher,
-  { run, ref }: { run: ClaudeRun; ref: ProcessRef },
-  offset: number,
-  signal: AbortSignal,
-) => {
-  for (let attempt = 0; ; attempt++) {
-    try {
-      const piece = await runner.read(ref, offset, signal)
-      if (attempt > 0) store.change(run.id, { state: activeState(store, run), text: '' })
-      return piece
-    } catch (thrown) {
-      signal.throwIfAborted()
-      if (isOff()) return undefined
-      const error = toAppError(thrown)
-      if (!['unreachable', 'timeout', 'busy', 'conflict'].includes(error.kind)) throw error
-      const text = `${error.message} Trying again.`
-      report(text)
-      store.change(run.id, { state: 'stuck', text })
-      await sleep(clock, seconds(RETRIES_S[Math.min(attempt, RETRIES_S.length - 1)]!), signal)
-    }
-  }
-}
-
 const activeState = (store: RunStore, { id }: ClaudeRun) =>
   store.openQuestions().some((question) => question.run === id) ? 'waiting' : 'working'
 
-const noResult = (run: ClaudeRun, end: ProcessEnd, errors: string): WatchEnd => {
+const noResult = (run: ClaudeRun, end: RunEnd, errors: string): WatchEnd => {
   if (DISK_FULL.test(errors)) return { outcome: 'failed', text: diskFull(run) }
   if (end === 'lost')
     return {

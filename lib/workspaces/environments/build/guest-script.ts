@@ -4,10 +4,10 @@
  * output and its exit code.
  */
 
-import { type Clock, sleep } from '../../../base/clock.ts'
+import type { Clock } from '../../../base/clock.ts'
 import { AppError } from '../../../base/errors.ts'
 import { limits } from '../../../base/limits.ts'
-import { DETACH } from '../../../cluster/detach.ts'
+import { DETACH, followRun, type Piece, toPiece } from '../../../cluster/detach.ts'
 import type { ExecResult } from '../../../cluster/ssh/exec.ts'
 import type { Ssh } from '../../../cluster/ssh/ssh.ts'
 
@@ -24,9 +24,6 @@ export type GuestScript = {
   timeoutMs: number
 }
 
-/** `lost`: it ended without an exit code, because the container stopped. */
-export type ScriptState = 'none' | 'running' | 'ended' | 'lost'
-
 export type GuestShell = Pick<Ssh, 'exec'>
 
 /** Bytes of output that are kept in the container: from the beginning, and at least from the end. */
@@ -35,7 +32,6 @@ const TAIL = 128_000
 /** Both, with what `dd` may add to each of the three files. */
 const MAX_OUTPUT = HEAD + 2 * TAIL + 3 * 16 * 16_384 + 100
 const PIECE = 60_000
-const RETRY_MS = 1000
 /** How long a container may be unreachable while a script runs in it. */
 const LOST_AFTER_MS = 60_000
 
@@ -95,15 +91,11 @@ ${FOLDER}
 i=0
 while [ $i -lt 25 ] && [ ! -e "$dir/exit" ] && is_running &&
   [ "$(stat -c %s "$dir/output" 2>/dev/null || echo 0)" -le "$2" ]; do sleep 0.2; i=$((i+1)); done
-if is_running && [ ! -e "$dir/exit" ]; then s='running -'
-elif [ -e "$dir/exit" ]; then s="ended $(cat "$dir/exit")"
-elif [ -e "$dir/hash" ]; then s='lost -'
-else s='none -'
-fi
-echo "$s $(cat "$dir/hash" 2>/dev/null)"
+state=$(print_state)
+echo "$state,$(cat "$dir/hash" 2>/dev/null)"
 {
   cat "$dir/output"
-  [ "$s" = 'running -' ] || {
+  [ "$state" = running ] || {
     [ ! -s "$dir/left" ] || printf '\\n[%s bytes of output are left out here]\\n' "$(cat "$dir/left")"
     cat "$dir/before" "$dir/last"
   }
@@ -113,32 +105,19 @@ const CANCEL = `# jarvis: cancel a script
 ${FOLDER}
 is_running && kill -TERM "$(cat "$dir/child")"; :`
 
-export type ScriptReading = {
-  state: ScriptState
-  /** Undefined while it runs. 124: it took too long. */
-  code: number | undefined
-  hash: string
-  output: Buffer
-}
-
-export const readScript = async (
+const readScript = async (
   shell: GuestShell,
   host: string,
   name: string,
   offset: number,
   signal?: AbortSignal,
-): Promise<ScriptReading> => {
+): Promise<Piece & { hash: string }> => {
   const command = ['sh', '-c', READ, 'sh', name, String(offset)]
   const result = await shell.exec(host, command, { timeoutMs: 20_000, ...(signal && { signal }) })
   requireAnswer(result)
   const end = result.bytes.indexOf(10)
-  const [state, code, hash = ''] = result.bytes.subarray(0, end).toString('latin1').split(' ')
-  return {
-    state: state as ScriptState,
-    code: state === 'ended' ? Number(code) : undefined,
-    hash,
-    output: result.bytes.subarray(end + 1),
-  }
+  const [state = '', hash = ''] = result.bytes.toString('latin1', 0, end).split(',')
+  return { ...toPiece(state, result.bytes.subarray(end + 1), PIECE), hash }
 }
 
 const requireAnswer = ({ lost, timedOut, code, stderr }: ExecResult): void => {
@@ -157,7 +136,7 @@ export type GuestScriptOptions = {
 }
 
 /**
- * Runs the script to its end, or follows it if it runs already. Returns its exit code. Throws
+ * Runs the script to its end, or follows it if it runs already. Returns its exit code, which is 124 if it took too long. Throws
  * `unreachable` if the container does not answer for a minute, and `conflict` if it was restarted.
  * When `signal` ends because of a cancellation, call `cancelScript`.
  */
@@ -174,28 +153,24 @@ export const runScript = async (
   )
   requireAnswer(started)
   const decoder = new TextDecoder()
-  let offset = 0
-  let heard = clock.monotonic()
-  for (;;) {
-    try {
-      const { state, code, output } = await readScript(shell, host, name, offset, signal)
-      heard = clock.monotonic()
-      offset += output.length
-      if (offset > 2 * MAX_OUTPUT)
+  const end = await followRun({
+    clock,
+    signal,
+    async read(known) {
+      if (known > 2 * MAX_OUTPUT)
         throw new AppError('failed', 'The container sends output without end.')
-      if (output.length > 0) onOutput(decoder.decode(output, { stream: true }))
-      else if (state === 'ended') return code ?? 1
-      else if (state !== 'running')
-        throw new AppError('conflict', 'The container was restarted while a script ran.', {
-          next: 'Run this step again.',
-        })
-    } catch (error) {
-      const isTemporary =
-        error instanceof AppError && ['unreachable', 'timeout', 'busy'].includes(error.kind)
-      if (signal.aborted || !isTemporary || clock.monotonic() - heard > LOST_AFTER_MS) throw error
-      await sleep(clock, RETRY_MS, signal)
-    }
-  }
+      return readScript(shell, host, name, known, signal)
+    },
+    isWaiting: true,
+    onPiece({ bytes }) {
+      if (bytes.length > 0) onOutput(decoder.decode(bytes, { stream: true }))
+    },
+    silenceMs: LOST_AFTER_MS,
+  })
+  if (typeof end === 'object') return end.code
+  throw new AppError('conflict', 'The container was restarted while a script ran.', {
+    next: 'Run this step again.',
+  })
 }
 
 export const cancelScript = async (shell: GuestShell, host: string, name: string) =>
@@ -208,5 +183,5 @@ export const hasSucceeded = async (
   { name, hash }: Pick<GuestScript, 'name' | 'hash'>,
 ): Promise<boolean> => {
   const reading = await readScript(shell, host, name, MAX_OUTPUT)
-  return reading.state === 'ended' && reading.code === 0 && reading.hash === hash
+  return typeof reading.end === 'object' && reading.end.code === 0 && reading.hash === hash
 }
