@@ -48,6 +48,19 @@ export type Left = {
   followUp?: FollowUp | undefined
 }
 
+/** What a repair was before its tool started work of another kind, such as a trial, in the same job. */
+export type OuterJob = Pick<Job, 'kind' | 'target' | 'input'> & {
+  /** The step that has called the tool, and the steps of the work, which follow it. */
+  step: string
+  workSteps: string[]
+  /** The work acts for the person who has approved it, and otherwise for the caller of its tool. */
+  workBy: JobRequester
+  workStartedAt: number
+}
+
+/** Work that fails ends its job, so it has a code here only if it was not needed. */
+export type WorkEnd = { at: number; text: string; code?: 'nothing-to-mend' | undefined }
+
 export type Job = JobFacts & {
   id: number
   kind: string
@@ -69,4 +82,33 @@ export type Job = JobFacts & {
   steps: StepRow[]
   /** Characters. */
   logSize: number
+  /** If it is set, `kind`, `target` and `input` are those of the work. */
+  outer?: OuterJob | undefined
+  /** The work is over and holds nothing, while the repair goes on. */
+  workEnd?: WorkEnd | undefined
+}
+
+/** Returns a job as far as its work goes, which can have succeeded although the problem persists. */
+export const asWork = (job: Job): Job => {
+  const { outer, workEnd } = job
+  if (!outer) return job
+  const steps = job.steps.filter(({ name }) => outer.workSteps.includes(name))
+  const work = { ...job, steps, by: outer.workBy, startedAt: outer.workStartedAt }
+  if (!workEnd) return work
+  const { at: endedAt, text, code } = workEnd
+  const state = code ? 'failed' : 'done'
+  return { ...work, state, text, code, endedAt, left: undefined, needsAttention: false }
+}
+
+/** Returns a job as its repair sees it, for which all the work is the step that has called the tool. */
+export const asOuter = (job: Job): Job => {
+  const { outer, workEnd, ...own } = job
+  if (!outer) return job
+  const { kind, target, input, step, workSteps } = outer
+  const state = workEnd ? 'done' : job.state === 'running' ? 'running' : 'failed'
+  const text = workEnd?.text ?? job.text ?? 'started'
+  const steps = job.steps
+    .filter(({ name }) => !workSteps.includes(name))
+    .map((row): StepRow => (row.name === step ? { ...row, state, text } : row))
+  return { ...own, kind, target, input, steps }
 }

@@ -87,6 +87,10 @@ export const followActions = ({
   /** A short job ends before the action that has started it. */
   let endedJobs: Events['job.ended'][] = []
   const followJob = (job: Events['job.ended']): void => recorder.followJob(job, OUTCOMES[job.state])
+  const onJobEnd = (job: Events['job.ended']): void => {
+    endedJobs = [...endedJobs.slice(-MOST_ENDED), job]
+    followJob(job)
+  }
 
   return [
     bus.on('action.started', (action) => follow(action, 'running')),
@@ -96,10 +100,8 @@ export const followActions = ({
       const early = endedJobs.findLast(({ id }) => id === job)
       if (early) followJob(early)
     }),
-    bus.on('job.ended', (job) => {
-      endedJobs = [...endedJobs.slice(-MOST_ENDED), job]
-      followJob(job)
-    }),
+    bus.on('job.work-ended', onJobEnd),
+    bus.on('job.ended', (job) => job.hasWorkEnded || onJobEnd(job)),
   ]
 }
 

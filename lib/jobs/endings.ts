@@ -6,7 +6,7 @@ import { type AppError, errorText, messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import type { Events } from '../base/events/types.ts'
 import { withStop } from '../base/format.ts'
-import type { Job, Left } from '../base/job.ts'
+import { asOuter, asWork, type Job, type Left, type WorkEnd } from '../base/job.ts'
 import type { Log } from '../base/log.ts'
 import { byOf } from '../base/requester.ts'
 import { hasPlainResult, jobSentence } from '../base/sentences/jobs.ts'
@@ -38,6 +38,7 @@ type Shared = {
   store: JobStore
   logs: JobLogs
   kinds: ReadonlyMap<string, JobKind<unknown>>
+  kindOf(job: Job): JobKind<unknown> | undefined
   attention: Attention
   changed(id: number): void
   /** Aborted when the server stops. */
@@ -46,12 +47,14 @@ type Shared = {
 
 export type Endings = {
   finish(id: number, end: JobEnd): void
+  /** Ends the work that a repair has taken in, and frees what it has held. */
+  endWork(id: number, text: string, code?: WorkEnd['code']): void
   endBadly(id: number, state: 'failed' | 'cancelled', error: AppError): Promise<void>
 }
 
 export const createEndings = (
   { db, clock, log, bus, stop }: Options,
-  { store, logs, kinds, attention, changed, closing }: Shared,
+  { store, logs, kinds, kindOf, attention, changed, closing }: Shared,
 ): Endings => {
   const windUp = async (
     kind: JobKind<unknown> | undefined,
@@ -74,15 +77,33 @@ export const createEndings = (
     }
   }
 
+  const announce = (
+    event: 'job.ended' | 'job.work-ended',
+    job: Job,
+    itsKind: JobKind<unknown> | undefined,
+  ): void => {
+    const { id, kind, target, title, text = '', code } = job
+    const state = job.state as JobEnd['state']
+    const words = { title, text, result: jobSentence(job), isPlain: hasPlainResult(job) }
+    const hasWorkEnded = job.workEnd && true
+    bus.emit(event, { id, kind, target, state, hasWorkEnded, ...words, ...byOf(job.by) })
+    changed(id)
+    try {
+      itsKind?.onEnd?.(job, code)
+    } catch (error) {
+      log.error('jobs: the end of a job was not handled', { job: id, reason: messageOf(error) })
+    }
+  }
+
   /** The work is over, so its end is stored as soon as the database takes it. */
   const finish = (id: number, end: JobEnd): void => {
     if (closing.aborted) return
-    const { state, text, code } = end
+    const { state } = end
     logs.flush(id)
     try {
       const isNew = db.tx(() => {
         const open = store.find(id)!
-        if (state === 'done') attention.settleEarlier(open)
+        if (state === 'done') attention.settleEarlier(asOuter(open))
         return store.end(id, { ...end, results: resultsOf(open) }, clock.now())
       })
       if (!isNew) return
@@ -94,26 +115,15 @@ export const createEndings = (
       attention.refresh()
     }
     const job = store.find(id)!
-    const { kind, target, title } = job
-    const result = jobSentence(job)
-    const isPlain = hasPlainResult(job)
-    bus.emit('job.ended', {
-      id,
-      kind,
-      target,
-      title,
-      state,
-      text,
-      result,
-      isPlain,
-      ...byOf(job.by),
-    })
-    changed(id)
-    try {
-      kinds.get(kind)?.onEnd?.(job, code)
-    } catch (error) {
-      log.error('jobs: the end of a job was not handled', { job: id, reason: messageOf(error) })
-    }
+    announce('job.ended', job, kindOf(job))
+  }
+
+  const endWork: Endings['endWork'] = (id, text, code) => {
+    const job = store.find(id)!
+    if (job.workEnd) return
+    if (!code) attention.settleEarlier(job)
+    store.endWork(id, { at: clock.now(), text, code })
+    announce('job.work-ended', asWork(store.find(id)!), kinds.get(job.kind))
   }
 
   const endBadly = async (id: number, state: 'failed' | 'cancelled', error: AppError) => {
@@ -121,7 +131,7 @@ export const createEndings = (
     const failure = error.kind === 'halted' ? error.message : errorText(error)
     ifPossible(() => store.setFailure(id, failure, error.code))
     const job = store.find(id)!
-    const kind = kinds.get(job.kind)
+    const kind = kindOf(job)
     const context = {
       job,
       input: job.input,
@@ -140,5 +150,5 @@ export const createEndings = (
     finish(id, { state, text, left, needsAttention, code: error.code })
   }
 
-  return { finish, endBadly }
+  return { finish, endWork, endBadly }
 }

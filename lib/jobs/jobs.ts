@@ -19,9 +19,10 @@ import { createAttention } from './attention.ts'
 import { createEndings, RESTORED } from './endings.ts'
 import { contestedKey, type Holds } from './holds.ts'
 import { createJobLogs, type JobLogs } from './job-log.ts'
+import { joinKinds } from './joined.ts'
 import { createPresence } from './presence.ts'
 import { createStepRunner } from './step-runner.ts'
-import { createJobStore, type JobQuery, type JobStore } from './store.ts'
+import { createJobStore, type JobQuery, type JobStore, type NewJob } from './store.ts'
 import type { JobKind, JobStep } from './types.ts'
 
 export type Jobs = {
@@ -29,9 +30,9 @@ export type Jobs = {
   register<Input>(kind: JobKind<Input>): void
   /**
    * Records the job and starts it. Throws `conflict` if another job holds what it needs, `halted`
-   * while STOP is pressed.
+   * while STOP is pressed. `within` is the job whose step has called the tool; it takes the work in if it can.
    */
-  start<Input>(kind: JobKind<Input>, input: Input, by: JobRequester): Job
+  start<Input>(kind: JobKind<Input>, input: Input, by: JobRequester, within?: number): Job
   find(id: number): Job | undefined
   /** The newest first. */
   list(query?: JobQuery): Job[]
@@ -110,35 +111,42 @@ export const createJobs = (options: JobsOptions): Jobs => {
   const logs = createJobLogs({ db, store, clock, log, onGrow: changed })
   const closing = new AbortController()
   const presence = createPresence({ store, clock, running: () => [...running.keys()] })
+  const kindOf = ({ kind, outer }: Job): JobKind<unknown> | undefined => {
+    const own = kinds.get(kind)
+    const outerKind = outer && kinds.get(outer.kind)
+    return own && outerKind ? joinKinds(outerKind, own, outer, { find: store.find, endWork }) : own
+  }
   const runSteps = createStepRunner({
     store,
     logs,
-    kinds,
+    kindOf,
     clock,
     changed,
     isClosing: () => closing.signal.aborted,
     whyLapsed: presence.whyLapsed,
     beforeStep: (job) => endIfWithoutRights(job),
+    endWork: (job, text) => endWork(job, text),
   })
 
   const heldBy = ({ id, kind, input }: Job): Holds | undefined =>
     kinds.get(kind)?.holds?.(input, id)
   const whyHeld = (wanted: Holds | undefined, except?: string): AppError | undefined => {
     const holder = store.open().find((job) => {
-      const holds = heldBy(job)
+      const holds = job.workEnd ? undefined : heldBy(job)
       return wanted && holds && job.target !== except && contestedKey(wanted, holds)
     })
     return holder && isBusy(holder)
   }
   const attention = createAttention(store, (job) => heldBy(job)?.changes ?? [])
 
-  const shared = { store, logs, kinds, attention, changed, closing: closing.signal }
-  const { finish, endBadly } = createEndings(options, shared)
+  const shared = { store, logs, kinds, kindOf, attention, changed, closing: closing.signal }
+  const { finish, endWork, endBadly } = createEndings(options, shared)
 
   const endIfWithoutRights = (job: Job) => {
     const { controller } = running.get(job.id) ?? {}
-    const owner = job.by.continuedBy ?? job.by
-    const reason = options.rights?.whyEnded(owner)
+    const owners = [job.by.continuedBy ?? job.by, ...(job.outer ? [job.outer.workBy] : [])]
+    const owner = owners.find((one) => options.rights?.whyEnded(one))
+    const reason = owner && options.rights?.whyEnded(owner)
     if (!reason || !controller || controller.signal.aborted) return
     controller.abort(new AppError('forbidden', reason))
     audit(
@@ -165,7 +173,7 @@ export const createJobs = (options: JobsOptions): Jobs => {
   const run = async (job: Job, signal: AbortSignal) => {
     try {
       if (job.text !== undefined) throw new AppError('failed', job.text, { code: job.code })
-      const last = await runSteps(job, signal)
+      const last = await runSteps(job.id, signal)
       finish(job.id, { state: 'done', text: last ?? 'Done.' })
     } catch (thrown) {
       // Rows stay as they are when the server stops: `recover` continues them.
@@ -195,16 +203,16 @@ export const createJobs = (options: JobsOptions): Jobs => {
 
   const stepThatIs = (state: StepState, job: Job): JobStep<unknown> | undefined => {
     const row = job.steps.find((s) => s.state === state)
-    const steps = row ? kinds.get(job.kind)?.steps(job.input) : []
+    const steps = row ? kindOf(job)?.steps(job.input) : []
     return steps?.find((s) => s.name === row?.name)
   }
   const failedStep = (job: Job) => stepThatIs('failed', job)
 
-  const canGiveWay = (job: Job): boolean => kinds.get(job.kind)?.canGiveWay?.(job) === true
+  const canGiveWay = (job: Job): boolean => kindOf(job)?.canGiveWay?.(job) === true
 
   const withTitles = (job: Job): Job => {
     try {
-      const steps = kinds.get(job.kind)?.steps(job.input) ?? []
+      const steps = kindOf(job)?.steps(job.input) ?? []
       const titles = new Map(steps.map(({ name, title }) => [name, title]))
       return { ...job, steps: job.steps.map((row) => ({ ...row, title: titles.get(row.name) })) }
     } catch {
@@ -216,7 +224,7 @@ export const createJobs = (options: JobsOptions): Jobs => {
   const whyNotContinued = (job: Job, by: JobRequester): string | undefined =>
     job.code === 'restored'
       ? 'It is from a restored backup of Jarvis. Start it anew.'
-      : kinds.get(job.kind)?.whyNotContinued?.(job, by)
+      : kindOf(job)?.whyNotContinued?.(job, by)
 
   /** Reopens an ended job after `prepare` has changed its steps. */
   const reopen = (
@@ -244,19 +252,40 @@ export const createJobs = (options: JobsOptions): Jobs => {
     return launch(store.find(id)!)
   }
 
+  /** Returns undefined if the job cannot take this work in, which then becomes a job of its own. */
+  const takeIn = (id: number, work: NewJob): Job | undefined => {
+    const job = store.find(id)
+    const step = job?.steps.find(({ state }) => state === 'running')
+    if (!job || !step || running.get(id)?.controller.signal.aborted !== false) return undefined
+    if (job.outer || !kindOf(job)?.takesWork?.(job.input)) return undefined
+    // Undo and the history go by the numbers of jobs, so no work may get a lower one than earlier work of its kind.
+    if (store.latestOn(work.kind, work.target).some((one) => one.id > id)) return undefined
+    const joined = db.tx(() => {
+      const made = store.takeIn(job, step.name, work, clock.now())
+      if (!made) throw isBusy(store.openOn(work.target))
+      audit('start', made, work.by)
+      return made
+    })
+    presence.renew(id)
+    changed(id)
+    return joined
+  }
+
   return {
     register: (kind) => void kinds.set(kind.kind, kind as unknown as JobKind<unknown>),
-    start(kind, input, by) {
+    start(kind, input, by, within) {
       requireNotStopped(stop)
       if (!kinds.has(kind.kind)) throw new Error(`The job ${kind.kind} is not registered.`)
       const held = whyHeld(kind.holds?.(input))
       if (held) throw held
       const target = kind.target(input)
       const { session: _, ...requester } = by as JobRequester & { session?: unknown }
+      const fields = { kind: kind.kind, target, title: kind.title(input), input, by: requester }
+      const work = { ...fields, steps: kind.steps(input) }
+      const joined = within === undefined ? undefined : takeIn(within, work)
+      if (joined) return joined
       const job = db.tx(() => {
-        const steps = kind.steps(input)
-        const fields = { kind: kind.kind, target, title: kind.title(input), input, by: requester }
-        const made = store.insert({ ...fields, steps }, clock.now())
+        const made = store.insert(work, clock.now())
         if (made) audit('start', made, by)
         return made
       })
@@ -279,7 +308,7 @@ export const createJobs = (options: JobsOptions): Jobs => {
     objectsOf: (job) => [job.target, ...(heldBy(job)?.changes ?? [])],
     needingAttention: attention.list,
     dismiss: attention.dismiss,
-    followUp: (job) => job.left?.followUp ?? kinds.get(job.kind)?.followUp?.(job),
+    followUp: (job) => job.left?.followUp ?? kindOf(job)?.followUp?.(job),
     canRetry: (job) =>
       (job.state === 'failed' || job.state === 'cancelled') &&
       whyNotContinued(job, job.by.kind === 'person' ? job.by : { ...job.by, scope: 'admin' }) ===

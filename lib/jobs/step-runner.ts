@@ -18,13 +18,14 @@ const PATIENCE_MS = minutes(10)
 type StepsOptions = {
   store: JobStore
   logs: JobLogs
-  kinds: ReadonlyMap<string, JobKind<unknown>>
+  kindOf(job: Job): JobKind<unknown> | undefined
   clock: Clock
   changed(id: number): void
   /** The server stops: a step that breaks off is not marked as failed. */
   isClosing(): boolean
   /** Called before each step; it may abort the signal of the job. */
   beforeStep(job: Job): void
+  endWork(job: number, text: string): void
   whyLapsed(job: number): string | undefined
 }
 
@@ -32,21 +33,24 @@ type StepsOptions = {
 export const createStepRunner = ({
   store,
   logs,
-  kinds,
+  kindOf,
   clock,
   changed,
   isClosing,
   beforeStep,
+  endWork,
   whyLapsed,
 }: StepsOptions) => {
-  const runSteps = async (job: Job, signal: AbortSignal): Promise<string | undefined> => {
-    const kind = kinds.get(job.kind)
-    if (!kind) throw new AppError('failed', 'This version of Jarvis has no such job.')
-    const steps = new Map(kind.steps(job.input).map((step) => [step.name, step]))
+  const runSteps = async (id: number, signal: AbortSignal): Promise<string | undefined> => {
     let text: string | undefined
-    for (const { name, state } of job.steps) {
-      if (state === 'done' || state === 'skipped') continue
-      const step = steps.get(name)
+    for (;;) {
+      // A step may have taken in work, which has steps and a kind of its own.
+      const job = store.find(id)!
+      const kind = kindOf(job)
+      if (!kind) throw new AppError('failed', 'This version of Jarvis has no such job.')
+      const { name } = job.steps.find(({ state }) => state !== 'done' && state !== 'skipped') ?? {}
+      if (name === undefined) return text
+      const step = kind.steps(job.input).find((one) => one.name === name)
       if (!step) throw new AppError('failed', `This version of Jarvis has no step "${name}".`)
       beforeStep(job)
       signal.throwIfAborted()
@@ -54,7 +58,6 @@ export const createStepRunner = ({
       if (lapsed) throw new AppError('conflict', `${lapsed} ${START_AGAIN}`, { code: 'lapsed' })
       text = (await perform(job, step, signal, kind.isPatient ? PATIENCE_MS : 0)) ?? text
     }
-    return text
   }
 
   const perform = async (
@@ -68,6 +71,7 @@ export const createStepRunner = ({
     const context = contextOf(job, step.name, row.attempt + 1)
     const endStep = (state: 'done' | 'failed', text: string | undefined) => {
       logs.flush(id)
+      if (state === 'done' && job.outer?.workSteps.at(-1) === step.name) endWork(id, text ?? '')
       store.endStep(id, step.name, { state, text, now: clock.now() })
       changed(id)
     }

@@ -2,14 +2,18 @@
 
 import type { Db, SqlParams } from '../base/db/db.ts'
 import { parseSealed, sealJson } from '../base/db/sealed-texts.ts'
-import type {
-  Job,
-  JobRequester,
-  JobState,
-  Left,
-  StepFacts,
-  StepRow,
-  StepState,
+import {
+  asOuter,
+  asWork,
+  type Job,
+  type JobRequester,
+  type JobState,
+  type Left,
+  type OuterJob,
+  type StepFacts,
+  type StepRow,
+  type StepState,
+  type WorkEnd,
 } from '../base/job.ts'
 import type { JobFacts } from '../base/sentences/facts.ts'
 
@@ -29,6 +33,8 @@ type JobData = {
   needs_attention: number
   lapsed: string | null
   facts: string | null
+  outer_job: string | null
+  work_end: string | null
 }
 type StepData = {
   name: string
@@ -49,6 +55,7 @@ export type NewJob = Pick<Job, 'kind' | 'target' | 'title' | 'input' | 'by'> & {
 }
 
 export type JobQuery = {
+  /** A repair that has taken in work is found by both kinds, each time as that kind sees it. */
   kind?: string | undefined
   target?: string | undefined
   /** Only jobs with a lower id: the next page. */
@@ -69,6 +76,8 @@ export type JobStore = ReturnType<typeof createJobStore>
 /** `latestOn` returns this many jobs, which is more than the tries of two outages of an hour each. */
 const LATEST = 40
 const LOG_SIZE = '(select log_size from jobs where id = job_steps.job)'
+const HOLDS_TARGET = `ended_at is null
+  and ((target = :target and work_end is null) or outer_target = :target)`
 
 export const createJobStore = (db: Db) => {
   /** Runbooks ask for the jobs of every open problem at each poll. Only the server writes jobs, through this store. */
@@ -94,22 +103,29 @@ export const createJobStore = (db: Db) => {
   const list = ({ kind, target, before, since = 0, limit = 50 }: JobQuery = {}): Job[] =>
     db
       .all<JobData>(
-        // With an `or` on the target, SQLite would read all jobs.
-        `select * from jobs where (:kind is null or kind = :kind)
-             and ${target === undefined ? ':target is null' : 'target = :target'}
+        `select * from jobs
+           where ((${matches('kind', kind)} and ${matches('target', target)})
+               or (${matches('kind', kind, 'outer_')} and ${matches('target', target, 'outer_')}))
              and (:before is null or id < :before) and started_at >= :since
            order by id desc limit :limit`,
         { kind, target, before, since, limit },
       )
       .map((row) => decoded(row)!)
+      .map((job) => (kind === undefined ? job : job.kind === kind ? asWork(job) : asOuter(job)))
+  const insertSteps = (job: number, steps: NewJob['steps'], position: number): void => {
+    for (const [index, { name, phase }] of steps.entries())
+      write(
+        "insert into job_steps (job, position, name, phase, state) values (?, ?, ?, ?, 'waiting')",
+        [job, position + index, name, phase],
+      )
+  }
+  const openOn = (target: string): Job | undefined =>
+    decoded(db.first<JobData>(`select * from jobs where ${HOLDS_TARGET}`, { target }))
 
   return {
     find,
     /** The open job of a target. */
-    openOn: (target: string) =>
-      decoded(
-        db.first<JobData>('select * from jobs where target = ? and ended_at is null', [target]),
-      ),
+    openOn,
     open: (): Job[] =>
       db
         .all<JobData>('select * from jobs where ended_at is null order by id')
@@ -129,7 +145,7 @@ export const createJobStore = (db: Db) => {
         const { changes, id } = write(
           `insert into jobs (kind, target, title, input, requester, state, started_at)
            select :kind, :target, :title, :input, :requester, 'running', :now
-           where not exists (select 1 from jobs where target = :target and ended_at is null)`,
+           where not exists (select 1 from jobs where ${HOLDS_TARGET})`,
           {
             kind: job.kind,
             target: job.target,
@@ -140,21 +156,42 @@ export const createJobStore = (db: Db) => {
           },
         )
         if (changes !== 1) return undefined
-        for (const [position, { name, phase }] of job.steps.entries())
-          write(
-            "insert into job_steps (job, position, name, phase, state) values (?, ?, ?, ?, 'waiting')",
-            [id, position, name, phase],
-          )
+        insertSteps(id, job.steps, 0)
         return find(id)
       }),
+    /** Puts the steps of `work` behind the running step of a job. Undefined if the target of that work has an open job. */
+    takeIn: (job: Job, step: string, work: NewJob, now: number): Job | undefined =>
+      db.tx(() => {
+        if (openOn(work.target)) return undefined
+        const { id, kind, target, input, steps } = job
+        const workSteps = work.steps.map(({ name }) => name)
+        const outer = { kind, target, input, step, workSteps, workBy: work.by, workStartedAt: now }
+        write(
+          `update jobs set outer_kind = kind, outer_target = target, outer_job = ?, kind = ?, target = ?,
+             input = ?, lapsed = null where id = ?`,
+          [
+            sealJson(db, JSON.stringify(outer satisfies OuterJob)),
+            work.kind,
+            work.target,
+            sealJson(db, JSON.stringify(work.input)),
+            id,
+          ],
+        )
+        const position = steps.findIndex(({ name }) => name === step) + 1
+        write('delete from job_steps where job = ? and position >= ?', [id, position])
+        insertSteps(id, [...work.steps, ...steps.slice(position)], position)
+        return find(id)
+      }),
+    endWork: (id: number, end: WorkEnd): void =>
+      void write('update jobs set work_end = ? where id = ?', [JSON.stringify(end), id]),
     /** Opens an ended job again. False if it runs, or if its target has another open job. */
     reopen: (id: number): boolean =>
       write(
         `update jobs set state = 'running', ended_at = null, text = null, left_behind = null,
            needs_attention = 0, lapsed = null, facts = null
          where id = :id and ended_at is not null and state <> 'done' and not exists
-           (select 1 from jobs o where o.target = jobs.target and o.ended_at is null)`,
-        { id },
+           (select 1 from jobs where ${HOLDS_TARGET})`,
+        { id, target: find(id)?.target },
       ).changes === 1,
     setRequester: (id: number, by: JobRequester): void =>
       void write('update jobs set requester = ? where id = ?', [JSON.stringify(by), id]),
@@ -233,11 +270,7 @@ export const createJobStore = (db: Db) => {
     replaceInput(job: number, input: unknown, steps: NewJob['steps'], position: number): void {
       write('update jobs set input = ? where id = ?', [sealJson(db, JSON.stringify(input)), job])
       write('delete from job_steps where job = ? and position >= ?', [job, position])
-      for (const [index, { name, phase }] of steps.slice(position).entries())
-        write(
-          "insert into job_steps (job, position, name, phase, state) values (?, ?, ?, ?, 'waiting')",
-          [job, position + index, name, phase],
-        )
+      insertSteps(job, steps.slice(position), position)
     },
     /** The step and all after it run again. What they had saved is forgotten. */
     resetFrom: (job: number, name: string) =>
@@ -277,6 +310,10 @@ export const createJobStore = (db: Db) => {
   }
 }
 
+/** With `:target is null or …`, SQLite would read all jobs. */
+const matches = (name: string, value: string | undefined, prefix = ''): string =>
+  value === undefined ? `:${name} is null` : `${prefix}${name} = :${name}`
+
 const factsOf = ({ facts }: JobData): JobFacts => JSON.parse(facts ?? '{}')
 
 const stepFactsOf = ({ facts }: StepData): StepFacts => JSON.parse(facts ?? '{}')
@@ -297,6 +334,8 @@ const decodeJob = (db: Db, row: JobData, steps: StepRow[]): Job => ({
   endedAt: row.ended_at ?? undefined,
   steps,
   logSize: row.log_size,
+  ...(row.outer_job && { outer: parseSealed(db, row.outer_job) as OuterJob }),
+  ...(row.work_end && { workEnd: JSON.parse(row.work_end) as WorkEnd }),
   ...factsOf(row),
 })
 

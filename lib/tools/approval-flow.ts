@@ -131,10 +131,9 @@ export const createApprovalFlow = (options: Options) => {
     prepared: PreparedAction,
     request: ToolRequest,
   ): boolean => {
-    const { caller, card } = request
+    const { caller, card, job } = request
     const asked = { tool: tool.name, typed: prepared.typed, plan: planOf(prepared) }
     if (caller.kind !== 'person' || card || !hasRoleToApprove(asked, caller)) return false
-    const job = jobOf(request)
     if (job === undefined) return caller.session !== undefined && !caller.via
     return options.clusterJobs?.jobs.find(job)?.steps[0]?.state === 'running'
   }
@@ -158,7 +157,7 @@ export const createApprovalFlow = (options: Options) => {
         ...planOf(prepared),
         tainted: tainted || undefined,
         whyAsked: verdict.reason,
-        job: jobOf(request),
+        job: request.job,
         isQuestion: (!tainted && isAnsweredAtOnce(tool, prepared, request)) || undefined,
       },
       reason: request.reason === undefined ? undefined : clean(request.reason).slice(0, 1000),
@@ -319,7 +318,7 @@ export const createApprovalFlow = (options: Options) => {
     const { tool, args, askedBy, plan } = await approvals
       .confirm(id, person, answer, async (a) => {
         const by = { name: who.caller.name, kind: 'person' } as const
-        checked = await check(a, { by, askedBy: a.askedBy, tainted: a.plan.tainted === true })
+        checked = await check(a, { ...requesterOf(a), by, job: Number(a.plan.job) || undefined })
         return checked.now
       })
       .catch((thrown) => {
@@ -380,10 +379,6 @@ const planOf = ({ plan, interruptsNothing = false }: PreparedAction): Plan => ({
   ...plan,
   isHarmless: plan.isHarmless ?? interruptsNothing,
 })
-
-/** The job whose step makes the request. */
-const jobOf = ({ context = '' }: ToolRequest): number | undefined =>
-  Number(/^job\/(\d+)$/.exec(context)?.[1]) || undefined
 
 const requesterOf = ({ askedBy, askedKind, plan }: Approval): OnBehalfOf => ({
   by: { name: askedBy, kind: askedKind === 'person' ? 'person' : 'machine' },

@@ -66,7 +66,13 @@ export type ClusterJobs = Services &
       | 'objectsOf'
     >
     /** Only tools call it. Throws like `Jobs.start`. */
-    start<Name extends KindName>(name: Name, input: InputOf<Name>, by: JobRequester): Job
+    start<Name extends KindName>(
+      name: Name,
+      input: InputOf<Name>,
+      by: JobRequester,
+      within?: number,
+    ): Job
+    newestOf<Name extends KindName>(name: Name, input: InputOf<Name>): Job | undefined
     targetOf<Name extends KindName>(name: Name, input: InputOf<Name>): string
     holdsOf<Name extends KindName>(name: Name, input: InputOf<Name>): Holds
   }
@@ -103,10 +109,12 @@ export const createClusterJobs = (services: Services, options: Options): Cluster
     ...services,
     ...leftovers,
     jobs,
-    start(name, input, by) {
+    start(name, input, by, within) {
       saveChecks()
-      return jobs.start(kinds[name], input, by)
+      return jobs.start(kinds[name], input, by, within)
     },
+    newestOf: (name, input) =>
+      jobs.list({ kind: kinds[name].kind, target: kinds[name].target(input), limit: 1 })[0],
     targetOf: (name, input) => kinds[name].target(input),
     holdsOf: (name, input) => kinds[name].holds!(input),
   }

@@ -269,6 +269,8 @@ export type OnBehalfOf = {
   by: { name: string; kind: 'person' | 'machine'; token?: Requester['token'] }
   via?: Requester['via']
   mandate?: Requester['mandate']
+  /** The job whose step has called the tool. */
+  job?: number | undefined
   /** For approved actions: who requested the approval. */
   askedBy?: string | undefined
   /** The requesting context has read text written by others. */

@@ -4,7 +4,7 @@ import { seconds } from '../base/clock.ts'
 import type { EventRow } from '../base/events/events.ts'
 import type { Events } from '../base/events/types.ts'
 import { repeatsCommand } from '../base/hidden-commands.ts'
-import type { Job } from '../base/job.ts'
+import { asOuter, type Job } from '../base/job.ts'
 import { keyOf, parseKey } from '../base/keys.ts'
 import type { LoggedAction } from '../base/sentences/facts.ts'
 import { keyIn } from '../base/sites.ts'
@@ -65,6 +65,8 @@ export const withEpisodes = (
   const spans: Span[] = []
   const ownTasks = new Map<string, Episode>()
   const symptoms: Span[] = []
+  /** Those in which a job has worked by itself, and not only through actions. */
+  const withWork = new Set<Episode | undefined>()
   /** By action: the outage in whose timeline it stands. */
   const repairs = new Map<number | undefined, Episode>()
 
@@ -101,10 +103,13 @@ export const withEpisodes = (
     once(`job/${id}`, (key) => {
       const job = sources.job(id)
       if (!job) return undefined
-      const repair = job.kind === 'runbook' && (job.input as { incident: number; object: string })
+      const { kind, input } = asOuter(job)
+      const repair = kind === 'runbook' && (input as { incident: number; object: string })
       const episode = (repair && ofIncident(repair.incident)) || { key, job }
-      for (const object of repair ? [repair.object] : sources.objectsOf(job))
-        addSpan(episode, object, job)
+      if (repair) addSpan(episode, repair.object, job)
+      if (repair && !job.outer) return episode
+      withWork.add(episode)
+      for (const object of sources.objectsOf(job)) addSpan(episode, object, job)
       return episode
     })
   /** An action names its job only at its end, which a restart may have prevented. */
@@ -169,7 +174,7 @@ export const withEpisodes = (
       asEffect({ kind: event.kind, at, subject }) ??
       (task.type === 'imgdel' ? asEffect({ kind: event.kind, at, subject: ofBackups }) : undefined)
     // Jarvis acts with a token (`user@realm!name`), but it may restore as root.
-    const isOwn = upid.includes('!') || (work?.job !== undefined && task.type.endsWith('restore'))
+    const isOwn = upid.includes('!') || (withWork.has(work) && task.type.endsWith('restore'))
     const key = `task/${upid}`
     if (isBad(event) && !ownTasks.has(upid) && !(isOwn && work?.job?.state === 'failed'))
       known.set(key, asSymptom(event) ?? { key })

@@ -364,14 +364,16 @@ const onBehalfOf = (
   approval?: GrantedApproval,
 ): OnBehalfOf => {
   const { name, kind, token, via, mandate } = request.caller
+  const { job } = request
   if (kind === 'person')
     return {
       by: { name, kind },
+      job,
       askedBy: approval?.askedBy,
       tainted: approval?.tainted ?? false,
     }
   const tainted = taint.taintedBy(taintContextOf(request)) !== undefined
-  return { by: { name, kind: 'machine', ...(token && { token }) }, via, mandate, tainted }
+  return { by: { name, kind: 'machine', ...(token && { token }) }, via, mandate, job, tainted }
 }
 
 const auditRefusal = (

@@ -59,12 +59,13 @@ export const startsJob = <Name extends KindName>(
     holds: clusterJobs.holdsOf(name, input),
     async run({ closing }) {
       if (goesFirst) await clusterJobs.jobs.clearWay(target, jobRequester(onBehalfOf))
-      const { id } = clusterJobs.start(name, input, jobRequester(onBehalfOf))
-      return { outcome: follow(id, closing) }
+      const { id, outer } = clusterJobs.start(name, input, jobRequester(onBehalfOf), onBehalfOf.job)
+      // A repair that has taken the work in begins it only after this action.
+      return { outcome: outer ? Promise.resolve({ result: 'ok' }) : follow(id, closing) }
     },
-    resume: async () => (open && awaitsEnd ? follow(open.id) : { result: 'ok' }),
+    resume: async () => (open && !open.outer && awaitsEnd ? follow(open.id) : { result: 'ok' }),
     async readBack(since) {
-      const [job] = clusterJobs.jobs.list({ target, limit: 1 })
+      const job = clusterJobs.newestOf(name, input)
       if (!job || job.startedAt < since) return { asExpected: false, text: 'No job was started.' }
       const { id, title, state } = job
       return {

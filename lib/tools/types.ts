@@ -34,6 +34,8 @@ export type ToolRequest = {
    * session.
    */
   context?: string | undefined
+  /** The job whose step makes this call. */
+  job?: number | undefined
   /** A machine's own reason, shown last on the approval card and marked as such. */
   reason?: string | undefined
   /** Why the person may not have meant this call of a machine, as a clause. It then needs an approval. */

@@ -131,7 +131,7 @@ export const extraOf = (
       app.checks.list().map((one) => ({ ...one, day: app.checks.day(one.check.name) })),
     ),
     repairOf: repairOffers(app),
-    progressOf: (incident) => measureProgress(app, app.runbooks.jobOf(incident)),
+    progressOf: (incident) => measureProgress(app.runbooks.jobOf(incident)),
     isInvestigated: (incident) => app.investigations.of(incident)?.job.state === 'running',
     approvalOf(incident) {
       const id = app.runbooks.approvalOf(incident)

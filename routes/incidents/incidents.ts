@@ -178,7 +178,7 @@ const readRepair = (
   const isUnbegun = approval && job.steps[0]?.state === 'running'
   if (isUnbegun || (job.endedAt ?? Infinity) < app.incidents.beganAt(incident)) return undefined
   const course = readCourse(app, job, reader)
-  return { job, course, verdict: judgeJob(job, course, readStanding(app, job.target, job)) }
+  return { job, course, verdict: judgeJob(job, readStanding(app, job.target, job)) }
 }
 
 export const find = ({ incidents }: RouteServices, given: string): Incident => {

@@ -1,4 +1,4 @@
-import { RUNBOOK_JOB } from '../../lib/assistant/runbooks/job.ts'
+import { isRepair } from '../../lib/assistant/runbooks/job.ts'
 import { visibleTo } from '../../lib/base/hidden-commands.ts'
 import type { Job } from '../../lib/base/job.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -12,7 +12,7 @@ import type { AppContext } from '../context.ts'
 import { callerIn, isPerson } from '../http/request.ts'
 import { type Ctx, sendHtml } from '../http/respond.ts'
 import { readCourse, readStanding } from './repair-of.ts'
-import { findDeciding, judgeJob } from './verdict.ts'
+import { judgeJob } from './verdict.ts'
 
 const IN_PLACE = 'X-In-Place'
 
@@ -27,12 +27,12 @@ const sendProgress = (c: Ctx, progress: JobProgressView) => {
 export const sendJobProgress = (c: Ctx, app: AppContext, job: Job) => {
   const course = readCourse(app, job, callerIn(c))
   const standing = readStanding(app, job.target, job)
-  const repair = job.kind === RUNBOOK_JOB ? inputOf(job) : undefined
+  const repair = isRepair(job) ? inputOf(job) : undefined
   const progress: JobProgressView = {
-    ...judgeJob(job, course, standing),
+    ...judgeJob(job, standing),
     title: repair?.action ?? repair?.title ?? job.title,
     href: paths.job(job.id),
-    job: findDeciding(job, course).id,
+    job: job.id,
     steps: course.steps,
     undo: course.undo,
     standing,
@@ -45,12 +45,11 @@ export const sendJobProgress = (c: Ctx, app: AppContext, job: Job) => {
     progress.text = `This step needs an approval: ${actionWords(visibleTo(callerIn(c), awaited))}`
     progress.button = { text: 'Review', path: paths.approval(awaited.id), isPage: true }
   }
-  const worker = course.inner ?? job
-  if (callerIn(c).scope === 'admin' && worker.state === 'failed')
-    progress.output = readNewError(app.jobs, worker.id).join('\n')
+  if (callerIn(c).scope === 'admin' && job.state === 'failed')
+    progress.output = readNewError(app.jobs, job.id).join('\n')
   // After a repair, its incident knows better than "Try again" what comes next.
-  if (worker.needsAttention && (!standing?.isPresent || app.jobs.followUp(worker)))
-    progress.button = buttonOf(app.jobs, worker)
+  if (job.needsAttention && (!standing?.isPresent || app.jobs.followUp(job)))
+    progress.button = buttonOf(app.jobs, job)
   return sendProgress(c, progress)
 }
 

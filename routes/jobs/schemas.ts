@@ -5,7 +5,10 @@ import { moment } from '../../lib/base/output/encode.ts'
 export const job = () =>
   z.strictObject({
     id: z.number(),
-    kind: z.string().meta({ description: 'Such as runbook or environment.build' }),
+    kind: z.string().meta({
+      description:
+        'Such as runbook or environment.build. A repair takes the kind of its work once that begins.',
+    }),
     target: z.string().meta({ description: 'What it works on, such as guest/303' }),
     title: z.string(),
     state: z.enum(['running', 'done', 'failed', 'cancelled']),

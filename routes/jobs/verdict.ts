@@ -1,17 +1,12 @@
 /** Says in one sentence how a job stands. */
 
-import { RUNBOOK_JOB } from '../../lib/assistant/runbooks/job.ts'
+import { isRepair } from '../../lib/assistant/runbooks/job.ts'
 import type { Job, StepRow } from '../../lib/base/job.ts'
 import { describeRecovery } from '../../lib/base/sentences/incidents.ts'
 import { hasBadResult, jobSentence } from '../../lib/base/sentences/jobs.ts'
 import { inputOf } from '../../lib/incidents/repairs/plan.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
-import {
-  type JobCourse,
-  type JobVerdict,
-  nameStep,
-  type Standing,
-} from '../../views/jobs/progress.ts'
+import { type JobVerdict, nameStep, type Standing } from '../../views/jobs/progress.ts'
 
 const tellRecovery = (incident: Incident): string =>
   incident.end && !incident.end.isOneOff
@@ -40,21 +35,11 @@ const judgeRepair = (job: Job, standing: Standing | undefined): JobVerdict => {
 }
 
 const judgeEnd = (job: Job, standing: Standing | undefined): JobVerdict => {
-  if (job.kind === RUNBOOK_JOB) return judgeRepair(job, standing)
+  if (isRepair(job)) return judgeRepair(job, standing)
   if (job.state === 'done')
     return { sign: hasBadResult(job) ? 'attention' : 'proven', text: jobSentence(job) }
   return { sign: job.state === 'failed' ? 'failed' : 'off', text: job.text ?? jobSentence(job) }
 }
 
-/** A repair that is stopped ends before its inner job, and only that job knows the state which it leaves. */
-export const findDeciding = (job: Job, { inner }: JobCourse): Job =>
-  job.state === 'cancelled' && inner && inner.state !== 'done' ? inner : job
-
-export const judgeJob = (
-  job: Job,
-  course: JobCourse,
-  standing: Standing | undefined,
-): JobVerdict => {
-  const deciding = findDeciding(job, course)
-  return deciding.state === 'running' ? describeRunning(course.steps) : judgeEnd(deciding, standing)
-}
+export const judgeJob = (job: Job, standing: Standing | undefined): JobVerdict =>
+  job.state === 'running' ? describeRunning(job.steps) : judgeEnd(job, standing)

@@ -1,5 +1,6 @@
 /** Facts for an approval: the plan, dependants of the target, the last backup. */
 
+import { isRepair } from '../../lib/assistant/runbooks/job.ts'
 import { isFresh } from '../../lib/base/clock.ts'
 import { guestRef, siteOfKey, splitKey } from '../../lib/base/sites.ts'
 import { ownerCaveat } from '../../lib/cluster/backups/condition.ts'
@@ -57,7 +58,7 @@ export const factsOf = (app: ApprovalContext, a: Approval): CardFacts => {
     undo: undoWords(plan.undo),
     by: shown(a.askedBy),
     kind: a.askedKind,
-    isOfRunbook: app.jobs.find(Number(a.plan.job ?? 0))?.kind === 'runbook',
+    isOfRunbook: isRepair(app.jobs.find(Number(a.plan.job ?? 0))),
     reason: a.reason === undefined ? undefined : shown(a.reason, ''),
     typed: a.typed,
     option: plan.option,

@@ -91,8 +91,7 @@ export const readCardStanding = (app: AppContext, card: Card): CardStanding => {
   const isHeld = incident && app.incidents.isOnHold({ ...incident, id: incident.problem })
   const isWorking = (job ?? action)?.state === 'running' || own?.state === 'approved'
   const problem = incident && !isWorking && !isHeld ? findProblem(app, incident.id) : undefined
-  const worker = course?.inner ?? job
-  const undoable = worker && !isWorking && canUndo(app, worker.id) ? worker.id : undefined
+  const undoable = job && !isWorking && canUndo(app, job.id) ? job.id : undefined
 
   const tell = (): string | undefined => {
     if (awaited) return undefined
@@ -100,7 +99,7 @@ export const readCardStanding = (app: AppContext, card: Card): CardStanding => {
       return readLeaveAlone(app, READER, { incident })
         .inForce.map(({ text }) => text)
         .join(' ')
-    if (job && course) return judgeJob(job, course, readStanding(app, job.target, job)).text
+    if (job) return judgeJob(job, readStanding(app, job.target, job)).text
     if (isWorking) return 'Jarvis is working on it.'
     if (action) return (action.state === 'done' && action.seen) || action.text
     if (own) return 'This request has ended, and nothing was done.'

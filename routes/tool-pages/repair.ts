@@ -3,7 +3,7 @@
 import { stepIn } from '../../lib/assistant/runbooks/step-in-site.ts'
 import { sleep } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
-import type { Job } from '../../lib/base/job.ts'
+import { asOuter, type Job } from '../../lib/base/job.ts'
 import { DEFAULT_SITE } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { inputOf } from '../../lib/incidents/repairs/plan.ts'
@@ -51,15 +51,15 @@ const describeJob = (app: RouteServices, job: Job): Outcome => {
     const text = `${name} is waiting for approval. ${asked.plan.whyAsked ?? ''}`.trim()
     return { state: 'needs-approval', text, approval: { id: asked.id, expires: asked.expiresAt } }
   }
-  const seen = job.steps
-    .slice(0, steps.length)
+  const seen = asOuter(job)
+    .steps.slice(0, steps.length)
     .flatMap(({ state, text }) => (state === 'done' && text ? text : []))
   if (job.state === 'running') {
     const rest = `The repair ${name} goes on as job ${job.id}, and has not yet been seen to help.`
     return { state: 'done', text: [...seen, rest].join(' '), data }
   }
-  if (job.state === 'done') return { state: 'done', text: [...seen, job.text].join(' '), data }
-  const text = [...seen, job.text].join(' ')
+  const text = [...new Set([...seen, job.text])].join(' ')
+  if (job.state === 'done') return { state: 'done', text, data }
   const next = app.incidents.find(incident)?.nextStep
   return { state: 'failed', text, data, error: new AppError('failed', text, next ? { next } : {}) }
 }

@@ -21,10 +21,8 @@ import type { Html } from '../layout.ts'
 import { listingFigure, shownListing } from '../safety/listings.ts'
 import { signOfStep } from './steps.ts'
 
-/** The steps of the `inner` job, which a repair has started, stand in the place of the step that started it. */
 export type JobCourse = {
   steps: readonly StepRow[]
-  inner: Job | undefined
   undo?: readonly FindingButton[] | undefined
   approvals: readonly Approval[]
 }
@@ -55,7 +53,7 @@ export type JobProgressView = JobVerdict & {
   standing: Standing | undefined
 }
 
-/** A repair numbers its steps, and those numbers are wrong among the steps of its inner job. */
+/** A repair numbers its steps, and those numbers are wrong among the steps of the work that it has taken in. */
 export const nameStep = (step: StepRow): string => stepTitle(step).replace(/^\d+\. /, '')
 
 /** A step that is done may have found nothing to do, such as a rollback, and only its text says so. */

@@ -67,6 +67,7 @@ export const eventWords: Words = {
     e.outcome === 'ok'
       ? `${task(e)} finished after ${duration(e.tookS)}.`
       : `${task(e)} ${endings[e.outcome]} after ${duration(e.tookS)}: ${shown(e.text)}`,
+  'job.work-ended': (e) => shown(e.result),
   'job.started': (e) => `${shown(e.title)}: started by ${shown(e.by)}.`,
   'job.ended': (e) =>
     `${shown(e.result ?? `${e.title}: ${e.state}.`)}${e.state === 'done' ? '' : ` ${detail(e.text)}`}`,

@@ -3,6 +3,7 @@
 import { isWithin, minutes, seconds } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
 import type { Job, JobRequester } from '../../base/job.ts'
+import { asWork } from '../../base/job.ts'
 import { parseKey } from '../../base/keys.ts'
 import { isOutage } from '../../base/sentences/problem.ts'
 import { type SiteId, splitKey } from '../../base/sites.ts'
@@ -192,8 +193,8 @@ export const createInvestigations = (options: InvestigationContext): Investigati
     options.bus.on('incident.ended', ({ incident }) => void tried.delete(incident)),
     options.bus.on('job.ended', ({ id }) => {
       const job = jobs.find(id)
-      if (job) noteFix(options, job)
-      if (job) noteScript(options, job)
+      if (job) noteFix(options, asWork(job))
+      if (job) noteScript(options, asWork(job))
     }),
   ]
 

@@ -145,6 +145,7 @@ export const openWork = (
       ...toScriptCall({ ...script, minutes: Math.max(1, limit) }),
       caller: toCaller(fixer.title, guest, !isStanding, step.job),
       context: `job/${step.job}`,
+      job: step.job,
     })
     const id =
       data?.job ?? listScripts(options, own).find(({ job }) => job.state === 'running')?.job.id

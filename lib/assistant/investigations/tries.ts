@@ -43,7 +43,8 @@ export const listTries = (
       .filter((job) => areSameEdits(listEdits(job), edit.edits))
   const repair = (step || plan.length > 0) && runbooks.jobOf(incident)
   if (!repair) return []
-  return jobs.list({ kind: repair.kind, target: repair.target }).filter((job) => {
+  const { kind, target } = repair.outer ?? repair
+  return jobs.list({ kind, target }).filter((job) => {
     const input = inputOf(job)
     if (input.incident !== incident) return false
     return step ? input.runbook === step.step : JSON.stringify(input.steps) === JSON.stringify(plan)

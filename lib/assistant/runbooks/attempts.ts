@@ -1,6 +1,6 @@
 /** Reads from the jobs of runbooks what has been tried for a problem, and how each try ended. */
 
-import type { Job } from '../../base/job.ts'
+import { asWork, type Job } from '../../base/job.ts'
 import { isMachineKey } from '../../cluster/state/machines.ts'
 import type { WithOutage } from '../../incidents/diagnosis/record.ts'
 import { findFault, isNewFault, isOfOtherService } from '../../incidents/diagnosis/same-fault.ts'
@@ -45,7 +45,7 @@ export const createAttempts = ({ jobs, tools }: Options) => {
 
   const findAction = (saved: unknown): Action | undefined => tools.action(actionOf(saved) ?? 0)
   const listStarted = (saved: unknown[]): Job[] =>
-    saved.flatMap((one) => jobs.find(findAction(one)?.job ?? 0) ?? [])
+    saved.flatMap((one) => jobs.find(findAction(one)?.job ?? 0) ?? []).map(asWork)
 
   /** Returns undefined for a job that gave way to another one, and so has tried nothing. */
   const judge = (job: Job): AttemptResult | undefined => {

@@ -1,6 +1,7 @@
 /**
  * A runbook as a job: each step is a tool call on behalf of Jarvis, judged like any other. The job waits
- * for approvals, and is done when the problem is over and the judge has seen its application work.
+ * for approvals, takes in the steps of a trial or restore that a tool starts, and is done when the problem is over
+ * and the judge has seen its application work.
  */
 
 import { hours, minutes, seconds, sleep } from '../../base/clock.ts'
@@ -33,6 +34,7 @@ import {
 import type { WantedHealth } from './wanted.ts'
 
 export const RUNBOOK_JOB = 'runbook'
+export const isRepair = (job: Job | undefined): boolean => (job?.outer ?? job)?.kind === RUNBOOK_JOB
 export const PROOF = 'Check that the problem is over'
 
 /** Only the repair of an outage in a machine has `wanted`. */
@@ -170,6 +172,7 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<Input> => 
       ...input.steps.map(toolStep),
       ...(input.overWithinMs === undefined ? [] : [proof]),
     ],
+    takesWork: ({ startsJob }) => startsJob === true,
     canGiveWay(job) {
       if (options.awaited.has(job.id)) return job.steps[0]?.state === 'running'
       return (

@@ -3,7 +3,7 @@
 import type { OutcomeCode } from '../../base/errors.ts'
 import type { Bus } from '../../base/event-bus.ts'
 import type { Events } from '../../base/events/types.ts'
-import type { Job } from '../../base/job.ts'
+import { asWork, type Job } from '../../base/job.ts'
 import { isMerged } from '../../base/sentences/facts.ts'
 import { isAccepted } from '../../incidents/acknowledged.ts'
 import { publicName, publicPhrase } from '../../incidents/follow-actions.ts'
@@ -84,7 +84,8 @@ export const createReports = (
     // The problem has ended, but not through this repair.
     if (changes.length === 0 || (!isDetached && doubtOf(job))) return
     if (isDetached && changes.every(({ state }) => state === 'failed')) return
-    if (changes.every((one) => jobs.find(one.job ?? 0)?.code === 'nothing-to-mend')) return
+    const works = changes.map((one) => jobs.find(one.job ?? 0))
+    if (works.every((work) => work && asWork(work).code === 'nothing-to-mend')) return
     if (isMerged(incidents.find(incident))) return
     const seen = isDetached ? '' : changes.flatMap((one) => one.seen ?? []).join(' ')
     const after = `${job.by.name} ran "${action ?? title}". ${seen}`.trim()

@@ -9,7 +9,7 @@ import type { Db } from '../../base/db/db.ts'
 import { AppError, messageOf, type OutcomeCode } from '../../base/errors.ts'
 import type { Bus } from '../../base/event-bus.ts'
 import type { Events } from '../../base/events/types.ts'
-import type { Job, JobRequester } from '../../base/job.ts'
+import { asOuter, type Job, type JobRequester } from '../../base/job.ts'
 import { isKeyOf, parseKey } from '../../base/keys.ts'
 import type { Log } from '../../base/log.ts'
 import { isServiceOutage } from '../../base/sentences/problem.ts'
@@ -175,13 +175,16 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     if (held?.every((job) => jobs.find(job)?.state === 'running')) return true
     // A start would let the application begin anew, with empty data.
     if (findHarmful(jobs, object)) return true
-    return jobs.open().some((job) => {
-      if (job.id === leftOut?.id) return false
-      if (job.kind === INVESTIGATION) return mandateOf(job)?.guest === object
-      if (job.kind !== RUNBOOK_JOB) return job.target === object
-      const input = inputOf(job)
-      return input.problem === id || (input.object === object && isActing(job))
-    })
+    return jobs
+      .open()
+      .map(asOuter)
+      .some((job) => {
+        if (job.id === leftOut?.id) return false
+        if (job.kind === INVESTIGATION) return mandateOf(job)?.guest === object
+        if (job.kind !== RUNBOOK_JOB) return job.target === object
+        const input = inputOf(job)
+        return input.problem === id || (input.object === object && isActing(job))
+      })
   }
 
   const isOffInFile: Runbooks['isOffInFile'] = (name) =>

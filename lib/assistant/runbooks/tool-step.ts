@@ -12,6 +12,7 @@ import type { Incidents } from '../../incidents/incidents.ts'
 import type { NoRoom, RunbookInput, ToolStep } from '../../incidents/repairs/plan.ts'
 import type { Jobs } from '../../jobs/jobs.ts'
 import { mayPass, patiently } from '../../jobs/patience.ts'
+import { requireApproval } from '../../jobs/steps/guard.ts'
 import type { JobStep, StepContext } from '../../jobs/types.ts'
 import type { Approval, Approvals } from '../../safety/approvals.ts'
 import { toolNamed } from '../../tools/registry.ts'
@@ -162,6 +163,8 @@ export const createToolSteps = (
 
   const call = async (step: ToolStep, context: Context): Promise<Begun> => {
     const { object } = context.input
+    // A restore goes on after an absence of Jarvis, but the steps behind it must not.
+    requireApproval(context)
     if (yieldsToWork(context)) await presence.read(object)
     context.signal.throwIfAborted()
     const since = clock.now()
@@ -176,6 +179,7 @@ export const createToolSteps = (
       args: step.args,
       waitMs: step.isDetached ? 0 : undefined,
       ...chooseCaller(context, hasBegun(context), choiceOf(context.input.runbook), isUnanswered),
+      job: context.job,
       reason: describeReason(context.input),
     })
     const { state, text, error = new AppError('failed', text) } = result
@@ -244,9 +248,13 @@ export const createToolSteps = (
     return code === 'persists' || code === 'unsure' ? code : undefined
   }
 
-  /** Throws if the action did not do what it should. */
-  const follow = async (id: number, signal: AbortSignal): Promise<string> => {
-    for (;;) {
+  /** Throws if the action did not do what it should. Work that the job has taken in has its own steps. */
+  const follow = async (
+    id: number,
+    signal: AbortSignal,
+    isTakenIn: () => boolean,
+  ): Promise<string> => {
+    while (!isTakenIn()) {
       const action = tools.action(id)
       if (!action) throw new AppError('failed', 'The action is unknown.')
       // The title of the step names the action already.
@@ -256,9 +264,10 @@ export const createToolSteps = (
         throw new AppError('failed', action.text ?? action.state, { code: findVerdict(action.job) })
       await sleep(clock, LOOK_EVERY_MS, signal)
     }
+    return 'started'
   }
 
-  /** Throws unless the job ends well. Cancelling the repair cancels this job too. */
+  /** For work that the repair could not take in, such as its second trial. Cancelling the repair cancels that job too. */
   const followJob = async (id: number, { signal, report, by }: Context): Promise<string> => {
     report(`follows job ${id}`)
     for (;;) {
@@ -291,8 +300,9 @@ export const createToolSteps = (
       if (!action) return 'not needed'
       context.save({ ...begun, action } satisfies Begun)
       if (step.isDetached) return 'started'
-      const text = await follow(action, context.signal)
-      const job = context.input.startsJob ? tools.action(action)?.job : undefined
+      const isTakenIn = (): boolean => jobs.find(context.job)?.outer?.step === stepName(step, i)
+      const text = await follow(action, context.signal, isTakenIn)
+      const job = context.input.startsJob && !isTakenIn() ? tools.action(action)?.job : undefined
       return job === undefined ? text : followJob(job, context)
     },
   })

@@ -97,7 +97,11 @@ export type Events = { [Kind in keyof SiteEvents]: SiteEvents[Kind] & { site?: S
     result?: string | undefined
     /** That result only repeats the title and the state. */
     isPlain?: boolean | undefined
+    /** `job.work-ended` has told the result of its action. */
+    hasWorkEnded?: boolean | undefined
   }
+  /** The work that a repair has taken in is over, and its job goes on. */
+  'job.work-ended': Events['job.ended']
   'incident.opened': {
     incident: number
     target: string
@@ -214,6 +218,7 @@ export type EventKind = keyof Events & string
 /** Sent with every poll or change to update screens; never stored. */
 export const passing: ReadonlySet<EventKind> = new Set<EventKind>([
   'cluster.polled',
+  'job.work-ended',
   'llm.booked',
   'chat.changed',
   'checks.changed',

@@ -44,7 +44,9 @@ const nameGuest = (input: unknown): string => {
 }
 
 /** Returns undefined if the title and the state of the job say it all. */
-const describeFinding = ({ kind, input, title, state, text, code }: Job): string | undefined => {
+const describeFinding = (job: Job): string | undefined => {
+  const { kind, input, title, state, code } = job
+  const text = job.workEnd?.text ?? job.text
   if (state === 'running') return undefined
   if (code === 'restored') return `${title} has an unknown result.`
   if (state === 'cancelled') return undefined

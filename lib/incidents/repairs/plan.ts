@@ -59,7 +59,7 @@ export type RunbookInput = Pick<Tries, 'flaw' | 'faultyVersion'> & {
   requestedIn?: string | undefined
 }
 
-export const inputOf = (job: Job) => job.input as RunbookInput
+export const inputOf = (job: Job) => (job.outer ?? job).input as RunbookInput
 
 /**
  * - `done`: its steps have run, and nothing says that they have not helped.

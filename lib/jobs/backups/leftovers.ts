@@ -44,7 +44,8 @@ export const createLeftovers = (
   const sinceStart = stopwatch(clock, clock.now())
 
   const deleteCopy = async (copy: Copy): Promise<void> => {
-    if (stop.state().pressed || jobs.find(copy.job)?.state === 'running') return
+    const job = jobs.find(copy.job)
+    if (stop.state().pressed || (job?.state === 'running' && !job.workEnd)) return
     try {
       await removeCopy(services, copy)
       reasons.delete(copy.marker)

@@ -19,7 +19,11 @@ export const publishAfterScans = (
   projects.onScanned(async ({ isScanOnly, by, log }) => {
     const job = projects.runningScan()
     if (isScanOnly || !job) return
-    const { state, text } = await updateContext(services, { caller: by, context: `job/${job.id}` })
+    const { state, text } = await updateContext(services, {
+      caller: by,
+      context: `job/${job.id}`,
+      job: job.id,
+    })
     log(`Context files: ${text}\n`)
     if (state === 'failed') throw new AppError('failed', text)
   })

@@ -1,6 +1,6 @@
 /** Makes an incident of each job that needs attention, and ends it when nothing is left to do. */
 
-import { RUNBOOK_JOB } from '../../assistant/runbooks/job.ts'
+import { isRepair, RUNBOOK_JOB } from '../../assistant/runbooks/job.ts'
 import { actionPhrase, type Phrase } from '../../base/action-names.ts'
 import type { OnStop } from '../../base/cleanup.ts'
 import { isWithin, minutes, seconds } from '../../base/clock.ts'
@@ -126,7 +126,7 @@ const isRunning = (sites: Watched['sites'], object: string): boolean => {
 
 /** A half-done repair, or one that has left its guest off, can have ended its problem by making another. */
 const isRepairOver = ({ sites, incidents }: Watched, job: Job): boolean => {
-  if (job.kind !== RUNBOOK_JOB || job.left) return false
+  if (!isRepair(job) || job.left) return false
   const incident = incidents.find(inputOf(job).incident)
   return incident?.endedAt !== undefined && isRunning(sites, incident.object)
 }
@@ -203,7 +203,7 @@ export const watchFailedJobs = (watched: Watched, onStop: OnStop): void => {
     isRepairing: (incident) =>
       jobs
         .open()
-        .filter(({ kind }) => kind === RUNBOOK_JOB)
+        .filter(isRepair)
         .map(inputOf)
         .some((input) => input.incident === incident && !input.isPreparation),
     listEndedRepairs: () =>
@@ -248,14 +248,15 @@ export const watchFailedJobs = (watched: Watched, onStop: OnStop): void => {
       }
     }),
   )
-  onStop(
-    bus.on('job.ended', ({ kind, target, state }) => {
-      if (state !== 'done' || !BRINGS_DATA_BACK.includes(kind)) return
-      for (const job of jobs.needingAttention())
-        if (job.target === target && job.left?.mayLackData)
-          settle(job, { is: 'moot', why: 'its guest is back in an earlier state' })
-    }),
-  )
+  for (const event of ['job.work-ended', 'job.ended'] as const)
+    onStop(
+      bus.on(event, ({ kind, target, state }) => {
+        if (state !== 'done' || !BRINGS_DATA_BACK.includes(kind)) return
+        for (const job of jobs.needingAttention())
+          if (job.target === target && job.left?.mayLackData)
+            settle(job, { is: 'moot', why: 'its guest is back in an earlier state' })
+      }),
+    )
   onStop(
     bus.on('incident.changed', ({ incident, target }) => {
       const job = jobs.needingAttention().find(({ id }) => keyOf('job', id) === target)

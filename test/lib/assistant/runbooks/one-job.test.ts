@@ -1,0 +1,123 @@
+/** A repair whose tool has steps of its own is one job, from the click to its result. */
+import * as assert from 'uvu/assert'
+import { PROOF } from '../../../../lib/assistant/runbooks/job.ts'
+import { minutes } from '../../../../lib/base/clock.ts'
+import { asWork } from '../../../../lib/base/job.ts'
+import { paths } from '../../../../lib/base/urls.ts'
+import { CHECK } from '../../../../lib/jobs/trials/types.ts'
+import { openChecked } from '../../../support/checked-stage.ts'
+import { approveIn } from '../../../support/people-on-stage.ts'
+import { stageSuite } from '../../../support/stage.ts'
+
+const { test, open } = stageSuite('one job for one click', { hasFiles: true })
+
+const path = '/etc/homeassistant/configuration.yaml'
+const person = { kind: 'person', name: 'alice', scope: 'admin', from: '' }
+
+/** Breaks Home Assistant by a typo, starts `steps` or else the revert, and waits for its request. */
+const startRepair = async (steps?: object[]) => {
+  const { stage, alice, alerts, outages, until } = await openChecked(open, ['home'])
+  stage.scenarios.on('config-typo', '303')
+  await until(() => alerts().length > 0 && stage.jobs.open().length === 0)
+  const before = stage.jobs.list()[0]?.id ?? 0
+  const problem = outages()[0]
+  const plan = stage.runbooks.planFor(problem, 'take-back-change')
+  const own = steps && { steps, runbook: { ...plan.runbook, name: 'own' } }
+  const { id } = stage.runbooks.start(problem.incident, person, { ...plan, ...own })
+  const findRequest = () => stage.runbooks.approvalOf(problem.incident)
+  const job = () => stage.jobs.find(id)
+  await until(findRequest)
+  return {
+    stage,
+    alice,
+    until,
+    job,
+    approve: () => approveIn(stage, alice, findRequest()),
+    incident: () => stage.incidents.find(problem.incident),
+    text: () => stage.world.guest(303).data.files[path].text,
+    listNew: () => stage.jobs.list().filter((one) => one.id > before),
+    reach: (step: string) =>
+      until(() => job().steps.some(({ name, state }) => name === step && state !== 'waiting')),
+    end: () => until(() => job().state !== 'running', minutes(15)),
+  }
+}
+
+test('a revert is one job with one end, which can be undone', async () => {
+  const { stage, alice, job, approve, end, listNew, incident } = await startRepair()
+  const ends = []
+  stage.bus.on('job.ended', ({ id, state }) => ends.push([id, state]))
+  await approve()
+  await end()
+  assert.equal(ends, [[job().id, 'done']])
+  assert.is(listNew().length, 1)
+  assert.is(stage.tools.since(0).at(-1).job, job().id)
+  assert.is(incident().end.cause.who, 'alice')
+  const page = await alice.read(paths.job(job().id))
+  assert.match(page, 'The application works.')
+  assert.match(page, paths.jobAction(job().id, 'undo'))
+})
+
+test('a change that does not help fails that one job, and its incident reports it', async () => {
+  const args = { vmid: 303, path, passage: 'timeuot', replacement: 'patience' }
+  const { job, approve, end, listNew, incident, text } = await startRepair([
+    { tool: 'guest_file_edit', args },
+  ])
+  await approve()
+  await end()
+  assert.equal(
+    listNew().map(({ state, code, needsAttention }) => [state, code, needsAttention]),
+    [['failed', 'persists', false]],
+  )
+  assert.match(job().text, 'Jarvis has undone its change.')
+  assert.match(text(), 'timeuot')
+  assert.match(incident().nextStep, 'did not help')
+})
+
+test('it goes on after a restart of Jarvis before, during and after the change', async () => {
+  const { stage, job, approve, reach, end, listNew, text } = await startRepair()
+  await approve()
+  await stage.restart()
+  for (const step of [CHECK, PROOF]) {
+    await reach(step)
+    await stage.restart()
+  }
+  await end()
+  assert.equal([job().state, listNew().length], ['done', 1], job().text)
+  assert.not.match(text(), 'timeuot')
+})
+
+test('it holds its guest during the change, and says what a cancellation has left', async () => {
+  const { stage, job, approve, reach, end } = await startRepair()
+  await approve()
+  await reach(CHECK)
+  assert.ok(stage.jobs.whyHeld({ changes: ['guest/303'], needs: [] }))
+  stage.jobs.cancel(job().id, person)
+  await end()
+  assert.is(job().state, 'cancelled')
+  assert.match(job().text, 'is still in place')
+  assert.is(stage.jobs.canRetry(job()), false)
+})
+
+test('the steps behind the change find the guest free, and a second change gets a job of its own', async () => {
+  const edit = (passage: string, replacement: string) => ({
+    tool: 'guest_file_edit',
+    args: { vmid: 303, path, passage, replacement },
+  })
+  const { stage, job, approve, until, end, listNew, text } = await startRepair([
+    edit('timeuot', 'timeout'),
+    edit('timeout: 30', 'timeout: 60'),
+  ])
+  await approve()
+  await until(() => asWork(job()).state === 'done')
+  assert.is(stage.jobs.openOn('guest/303'), undefined)
+  await until(() => job().steps.some(({ state, approval }) => state === 'running' && approval))
+  await approve()
+  await end()
+  assert.equal(
+    listNew().map(({ state }) => state),
+    ['done', 'done'],
+  )
+  assert.match(text(), 'timeout: 60')
+})
+
+test.run()
