@@ -80,13 +80,17 @@ const noteFault = (step: Step, { lead }: Trial, work: () => Promise<unknown>): P
   })
 
 const requireSameGuest = async ({ site, guest, step }: TrialRun, input: Trial): Promise<void> => {
-  const { ref, mark } = guest
-  if (
-    ref.kind !== 'node' &&
-    mark &&
-    eventsSince(mark, await readTasks(site, ref)).includes('replaced')
-  )
-    throw refuse('guard', `${guest.label} was restored, rolled back or moved outside this job.`)
+  const { label, ref, mark } = guest
+  if (ref.kind !== 'node' && mark) {
+    const tasks = await readTasks(site, ref).catch((thrown) => {
+      const { kind, message } = toAppError(thrown)
+      if (kind !== 'failed') throw thrown
+      // The step tries again, because one failed read must not leave a change unjudged.
+      throw new AppError('unreachable', `Jarvis cannot read the tasks of ${label}. ${message}`)
+    })
+    if (eventsSince(mark, tasks).includes('replaced'))
+      throw refuse('guard', `${label} was restored, rolled back or moved outside this job.`)
+  }
   if (!input.lead.continuesAfterAbsence) requireApproval(step)
 }
 

@@ -40,7 +40,8 @@ export const windUp = async (
     ...flagsOf(kindIn(update)),
   })
 
-  if (resultIn(step.savedBy(RESULT))) {
+  const result = resultIn(step.savedBy(RESULT))
+  if (result && result.outcome !== 'updated') {
     if (!afterwards) return { key, text: '', isAsBefore: true, followUp: again }
     if (!isRolledBack) return { key, text: '', isAsBefore: afterwards.is === 'works' }
     const text = `${label} runs with its old ${kindIn(update)}, and the same update may break it again.`

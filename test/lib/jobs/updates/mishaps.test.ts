@@ -1,0 +1,37 @@
+/** What becomes of an installed update after a read that fails, or a late cancellation. */
+import * as assert from 'uvu/assert'
+import { AppError } from '../../../../lib/base/errors.ts'
+import { updateSuite } from '../../../support/update-scene.ts'
+
+const { test, open } = updateSuite('mishaps during an update')
+const UPDATE = ['guest_update', { vmids: [302] }] as const
+
+test('a bad update is rolled back, although Proxmox once fails to list the tasks', async () => {
+  const t = await open()
+  t.publish('2')
+  t.breakUpdate()
+  const { nodes } = t.scene.jarvis.clusterJobs.siteOf(undefined).proxmox
+  const { tasks } = nodes
+  const failOnce = () => {
+    nodes.tasks = async (node, query, options) => {
+      if (query?.vmid !== 302) return tasks(node, query, options)
+      nodes.tasks = tasks
+      throw new AppError('failed', 'Proxmox has answered with 500.')
+    }
+  }
+  const { text } = await t.ended(await t.runUntil('Restart services', ...UPDATE, failOnce))
+  assert.is(nodes.tasks, tasks)
+  assert.match(text, /is rolled back .* It works again/)
+})
+
+test('a cancellation during the result says that the guest is updated, and offers no repeat', async () => {
+  const t = await open()
+  t.publish('2')
+  const { jobs } = t.scene.jarvis
+  const cancel = () => jobs.open().map(({ id, by }) => jobs.cancel(id, by))
+  const { state, text, left } = await t.ended(await t.runUntil('Result', ...UPDATE, cancel))
+  assert.match(text, '302 wiki is updated')
+  assert.equal([state, left.followUp, t.version()], ['cancelled', undefined, '2'])
+})
+
+test.run()
