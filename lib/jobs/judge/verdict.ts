@@ -185,7 +185,14 @@ export const chooseHold = (goal: Goal | undefined): number => {
 export type Observation = { faults: Fault[]; holdsMs?: number }
 
 /** The last look, and for how long it has had no fault, or the kind of fault whose time is up. */
-type Weighed<Seen> = { seen: Seen; heldMs: number; kind?: FaultKind; doubt?: string | undefined }
+type Weighed<Seen> = {
+  seen: Seen
+  heldMs: number
+  kind?: FaultKind
+  doubt?: string | undefined
+  /** The start has taken so long that the fault behind it has not had its whole time. */
+  isCutShort?: boolean
+}
 
 /** Repeats a look until it has shown no fault for long enough, or the time of its fault is up. */
 export const weighLooks = async <Seen extends Observation>(
@@ -221,7 +228,8 @@ export const weighLooks = async <Seen extends Observation>(
       const isOver = isImpatient && kind !== 'final' ? isImpatient() : isTimeUp(kind, at - since)
       // A service that has failed without its database may stay down when that is back.
       const doubt = DOUBTS[spentMs.has('elsewhere') ? 'elsewhere' : kind]
-      if (isOver) return { seen, heldMs: 0, kind, doubt }
+      const isCutShort = followsStart && !isTimeUp(kind, at - startedAt)
+      if (isOver) return { seen, heldMs: 0, kind, doubt, isCutShort }
     } else {
       wellSince ??= at
       if (at - wellSince >= (seen.holdsMs ?? HOLDS_MS)) return { seen, heldMs: at - wellSince }

@@ -61,10 +61,11 @@ export const tryOut = async (
   original?: Original,
 ): Promise<CopyProof & { watchedMs: number }> => {
   const observe = await observeCopy(site, step, copy, checks, original)
-  const { seen, heldMs, doubt } = await weighLooks(site.clock, step, observe, { hasBooted: true })
+  const weighed = await weighLooks(site.clock, step, observe, { hasBooted: true })
+  const { seen, heldMs, doubt, isCutShort } = weighed
   if (seen.proved) return { ...seen.proved, watchedMs: heldMs + (seen.wastedMs ?? 0) }
   const text = describeFaults(seen.faults)
-  if (doubt && original)
+  if ((doubt || isCutShort) && original)
     throw new AppError(
       'failed',
       `The copy is still starting after 30 minutes (${text}), which says nothing about the backup.`,
