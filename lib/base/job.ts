@@ -48,6 +48,9 @@ export type Left = {
   followUp?: FollowUp | undefined
 }
 
+export const leavesNoTask = ({ left }: Pick<Job, 'left'>): boolean =>
+  !left || (left.isAsBefore === true && !left.followUp)
+
 /** What a repair was before its tool started work of another kind, such as a trial, in the same job. */
 export type OuterJob = Pick<Job, 'kind' | 'target' | 'input'> & {
   /** The step that has called the tool, and the steps of the work, which follow it. */

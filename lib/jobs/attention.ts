@@ -1,6 +1,6 @@
 /** The jobs that ended badly, and that nobody has dealt with yet. */
 
-import type { Job } from '../base/job.ts'
+import { asOuter, type Job, leavesNoTask } from '../base/job.ts'
 import type { JobStore } from './store.ts'
 
 export type Attention = {
@@ -35,9 +35,13 @@ export const createAttention = (
     refresh,
     settleEarlier(done) {
       const keys = [done.target, ...keysOf(done)]
-      for (const { id, kind, target, left } of list())
-        if (kind === done.kind && !left?.mayLackData && keys.includes(left?.key ?? target))
-          dismiss(id)
+      const isMadeGood = ({ kind, target, left }: Job): boolean =>
+        kind === done.kind && !left?.mayLackData && keys.includes(left?.key ?? target)
+      for (const job of list()) {
+        // The next repair of a problem may take in work of another kind, or none.
+        const repair = job.outer && leavesNoTask(job) && { ...asOuter(job), left: undefined }
+        if (isMadeGood(job) || (repair && isMadeGood(repair))) dismiss(job.id)
+      }
     },
   }
 }

@@ -91,6 +91,8 @@ export type JobsOptions = {
 }
 
 const KEEP_MS = days(90)
+/** SQLite takes a negative limit for none. */
+const ALL = -1
 
 type Running = { controller: AbortController; over?: Promise<void> }
 
@@ -258,8 +260,10 @@ export const createJobs = (options: JobsOptions): Jobs => {
     const step = job?.steps.find(({ state }) => state === 'running')
     if (!job || !step || running.get(id)?.controller.signal.aborted !== false) return undefined
     if (job.outer || !kindOf(job)?.takesWork?.(job.input)) return undefined
-    // Undo and the history go by the numbers of jobs, so no work may get a lower one than earlier work of its kind.
+    // Undo, the history and probations go by the numbers of jobs, so no work may get a lower one than an earlier change.
     if (store.latestOn(work.kind, work.target).some((one) => one.id > id)) return undefined
+    const newer = store.list({ since: job.startedAt, limit: ALL }).filter((one) => one.id > id)
+    if (newer.some((one) => heldBy(one)?.changes.includes(work.target))) return undefined
     const joined = db.tx(() => {
       const made = store.takeIn(job, step.name, work, clock.now())
       if (!made) throw isBusy(store.openOn(work.target))

@@ -1,7 +1,7 @@
 /** Joins the kind of a repair and the kind of the work that it has taken in, so that both run as one job. */
 
 import { toAppError } from '../base/errors.ts'
-import { asOuter, asWork, type Job, type Left, type OuterJob } from '../base/job.ts'
+import { asOuter, asWork, type Job, leavesNoTask, type OuterJob } from '../base/job.ts'
 import type { JobKind, JobStep, StepContext } from './types.ts'
 
 type Kind = JobKind<unknown>
@@ -20,9 +20,6 @@ const withContext = (
   run: (context) => step.run({ ...context, ...own }),
   isDone: step.isDone && ((context) => step.isDone!({ ...context, ...own })),
 })
-
-const isHarmless = (left: Left | undefined): boolean =>
-  !left || (left.isAsBefore === true && !left.followUp)
 
 export const joinKinds = (
   outerKind: Kind,
@@ -65,9 +62,9 @@ export const joinKinds = (
     },
     followUp: (job) => (job.workEnd ? undefined : work.followUp?.(asWork(job))),
     reportsItself(job, code) {
-      const leavesNoTask =
-        job.workEnd !== undefined || isHarmless(job.left) || work.reportsItself?.(asWork(job), code)
-      return Boolean(leavesNoTask && outerKind.reportsItself?.(asOuter(job), code))
+      const isWorkSettled =
+        job.workEnd !== undefined || leavesNoTask(job) || work.reportsItself?.(asWork(job), code)
+      return Boolean(isWorkSettled && outerKind.reportsItself?.(asOuter(job), code))
     },
     whyNotContinued: () => 'Its approval was for one attempt. Start it again from its incident.',
     onEnd(job, code) {

@@ -14,6 +14,7 @@ const COLUMNS = [
   { table: 'approvals', column: 'plan' },
   { table: 'actions', column: 'args' },
   { table: 'jobs', column: 'input' },
+  { table: 'jobs', column: 'outer_job' },
   { table: 'job_steps', column: 'saved', keys: ['job', 'position'] },
   { table: 'known_fixes', column: 'fix' },
   { table: 'steps', column: 'args', isWhole: true },

@@ -5,7 +5,7 @@ import { actionPhrase, type Phrase } from '../../base/action-names.ts'
 import type { OnStop } from '../../base/cleanup.ts'
 import { isWithin, minutes, seconds } from '../../base/clock.ts'
 import { withStop } from '../../base/format.ts'
-import type { Job } from '../../base/job.ts'
+import { type Job, leavesNoTask } from '../../base/job.ts'
 import { keyOf, parseKey } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { EndCause, JobResult } from '../../base/sentences/facts.ts'
@@ -126,7 +126,7 @@ const isRunning = (sites: Watched['sites'], object: string): boolean => {
 
 /** A half-done repair, or one that has left its guest off, can have ended its problem by making another. */
 const isRepairOver = ({ sites, incidents }: Watched, job: Job): boolean => {
-  if (!isRepair(job) || job.left) return false
+  if (!isRepair(job) || !leavesNoTask(job)) return false
   const incident = incidents.find(inputOf(job).incident)
   return incident?.endedAt !== undefined && isRunning(sites, incident.object)
 }
