@@ -5,8 +5,11 @@ import { type Duplex, Transform } from 'node:stream'
 import type { Guest } from '../world/types.ts'
 
 /** The output of the script `read-ports`, which takes `PORT:WHO` for each port. */
-export const listLostPorts = ({ hasLostRules }: Guest, ports: readonly string[]): string =>
-  [...(hasLostRules ? ports : []).map((one) => `open ${one.split(':')[0]}\n`), 'end\n'].join('')
+export const listLostPorts = (guest: Guest, ports: readonly string[]): string => {
+  if (guest.hasBrokenNft) return ''
+  const lost = guest.hasLostRules ? ports : []
+  return [...lost.map((one) => `open ${one.split(':')[0]}\n`), 'end\n'].join('')
+}
 
 /** Rejects if nothing listens. Never reaches a port of this machine that `guest.ports` does not name. */
 export const connectToPort = async (guest: Guest, port: number): Promise<Duplex> => {

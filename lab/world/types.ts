@@ -255,6 +255,8 @@ export type Guest = {
   hasLostRules?: boolean
   /** Over its own SSH, a played container tells neither its rules nor who uses it. */
   failsLooks?: boolean
+  /** The nft of a played container cannot list the rules, over SSH or through its node. */
+  hasBrokenNft?: boolean
   /** Its status when its node last closed its ports. */
   closedFromNode?: string | undefined
   /** Open ports of a played container → ports on 127.0.0.1. Undefined: all show a demo page. */

@@ -285,4 +285,6 @@ export type OpenEnvironment = {
   ports: readonly string[]
   /** How Jarvis' newest try to close them has ended. */
   failure?: { text: string } | undefined
+  /** Why Jarvis cannot read its rules, so that the ports may also be closed. */
+  whyUnread?: string | undefined
 }

@@ -12,7 +12,10 @@ import { OWN_TAG } from '../../workspaces/environments/build/ownership.ts'
 import { createEnvironmentStore } from '../../workspaces/environments/build/store.ts'
 import { createEnvironments } from '../../workspaces/environments/environments.ts'
 import { targetOf } from '../../workspaces/environments/job-kinds.ts'
-import { listOpenPorts } from '../../workspaces/environments/services/closed-ports.ts'
+import {
+  findPortsToClose,
+  listOpenPorts,
+} from '../../workspaces/environments/services/closed-ports.ts'
 import {
   CLOSING_JOB,
   describeClosing,
@@ -58,6 +61,8 @@ export const openEnvironments = (connected: ForEnvironments, onStop: OnStop) => 
       const closings = jobs.latestOn(kind, target)
       if (isRepeatedClosing(closings)) return
       const input = closings[0]!.input as ApplyInput
+      // Nothing proves that these ports were open, and the warning says what is known.
+      if (createEnvironmentStore(db).find(input.id)?.whyPortsUnread !== undefined) return
       const url = connected.alerts.link(paths.environment(input.settings.name))
       connected.alerts.tell({ ...describeClosing(input), url })
     }),
@@ -70,15 +75,18 @@ export const listOpenEnvironments = (db: Db, { cluster }: Site): Scene['openEnvi
   createEnvironmentStore(db)
     .list()
     .flatMap((environment) => {
-      const { name, vmid, readyAt, settings } = environment
-      const ports = listOpenPorts(settings)
+      const { name, vmid, readyAt, settings, whyPortsUnread: whyUnread } = environment
+      const ports =
+        whyUnread === undefined
+          ? listOpenPorts(settings)
+          : Object.keys(findPortsToClose(settings.services) ?? {})
       if (vmid === undefined || readyAt === undefined || ports.length === 0) return []
       // Without the tag, the VMID has gone to another guest.
       if (!cluster.guest(vmid)?.tags.includes(OWN_TAG)) return []
       const jobs = createJobStore(db).list({ kind: CLOSING_JOB, target: targetOf(name) })
       const tries = listFailedTries(environment, jobs)
       const failure = tries[0] && { text: tries[0].text ?? '' }
-      return { name, vmid, ports, failure }
+      return { name, vmid, ports, failure, whyUnread }
     })
 
 /** Checks once a minute whether a lease ends, which ports are open, and which services need a check. */

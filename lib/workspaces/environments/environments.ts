@@ -21,7 +21,7 @@ import type { BackupVolume } from './build/destroy-steps.ts'
 import { type FoundContainer, findContainer, wasReplaced } from './build/find-container.ts'
 import { findUse } from './build/find-use.ts'
 import { environmentHosts } from './build/hosts.ts'
-import { measurePorts } from './build/measure-ports.ts'
+import { createPortMeasure } from './build/measure-ports.ts'
 import { createPinHostKey } from './build/pin-host-key.ts'
 import { type BuildPlan, planBuild } from './build/plan.ts'
 import type { ResetInput } from './build/power-steps.ts'
@@ -272,10 +272,10 @@ export const createEnvironments = (options: EnvironmentsOptions): Environments =
       isRunning: (environment) => isRunning(environment) === true,
       isInUse: async (environment) =>
         (await findUse(shell, hostNameOf(environment))).now.length > 0,
-      measure: (environment) =>
-        measurePorts(services, environment, () =>
-          openJob(environment) ? undefined : (lastJob(environment)?.id ?? 0),
-        ),
+      measure: createPortMeasure(services, {
+        findEndedJob: (one) => (openJob(one) ? undefined : (lastJob(one)?.id ?? 0)),
+        planPorts: (one) => planClosing(one).settings.closed_ports,
+      }),
       jobsOf: ({ name }) => jobs.latestOn(CLOSING_JOB, targetOf(name)),
     }),
     async findWork(environment) {
@@ -289,8 +289,12 @@ export const createEnvironments = (options: EnvironmentsOptions): Environments =
     },
     start: ({ id, settings }, by) => jobs.start(kinds.start, { id, settings }, by),
     stop: ({ id, settings }, by) => jobs.start(kinds.stop, { id, settings }, by),
-    reset({ id, settings: present, built, name, hasSnapshot }, by, saving) {
-      const settings = built ? settingsAfterReset(present, built) : present
+    reset(environment, by, saving) {
+      const { id, settings: present, built, name, hasSnapshot } = environment
+      // The record lacks the ports whose rules were lost, which the reset would otherwise open.
+      const settings = built
+        ? settingsAfterReset(planClosing(environment).settings, built)
+        : present
       if (hasSnapshot) return jobs.start(kinds.reset, { id, settings, saving, before: built }, by)
       throw new AppError('conflict', `${name} has no snapshot of its clean state.`, {
         next: 'Its storage takes no snapshots. Delete it and build it again.',

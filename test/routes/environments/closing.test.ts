@@ -227,4 +227,55 @@ test('an environment that does not tell whether it is in use keeps running, with
   assert.ok(warningOf('mute'))
 })
 
+const buildServing = async (name: string): Promise<void> => {
+  put(name, serving('login'))
+  await finish('environment_create', name, { file: name })
+}
+/** Leaves the record as a reading does, and keeps the next closing from repairing it. */
+const loseRules = (name: string): void => {
+  stage.schedule.stop()
+  createEnvironmentStore(stage.db).setClosedPorts(stage.environments.named(name).id, {})
+}
+const lastStepsOf = (name: string): string[] =>
+  stage.environments.job({ name }).steps.map((step: { name: string }) => step.name)
+
+test('rules that cannot be read are loaded again once, and a warning says why until they can', async () => {
+  await buildServing('blind')
+  await buildServing('edited')
+  put('edited', serving('lan'))
+  Object.assign(guestOf('blind'), { hasBrokenNft: true, hasLostRules: true })
+  guestOf('edited').hasBrokenNft = true
+  await stage.pass(minutes(8))
+  assert.equal([triesOf('blind'), warningOf('blind')], [[], undefined])
+  await stage.pass(minutes(22))
+  assert.match(JSON.stringify(warningOf('blind')), /cannot read whether port 3000.*no answer/)
+  assert.equal(
+    [triesOf('blind').length, guestOf('blind').hasLostRules, statusOf('blind')],
+    [1, false, 'running'],
+  )
+  assert.not.ok(told.some(({ subject }) => subject.endsWith('of blind')))
+  // A closing would follow the file, which nobody has applied, and so open the port further.
+  assert.equal(settingsOf('edited').closed_ports, { 3000: 'login' })
+  assert.ok(warningOf('edited'))
+  guestOf('blind').hasBrokenNft = false
+  await stage.pass(minutes(10), () => warningOf('blind') === undefined)
+  assert.is(warningOf('blind'), undefined)
+})
+
+test('a reset does not take lost rules for the wish to open the ports', async () => {
+  await buildServing('flushed')
+  loseRules('flushed')
+  await finish('environment_reset', 'flushed', { name: 'flushed', backUp: false })
+  assert.not.ok(lastStepsOf('flushed').includes('Open the ports of services'))
+  assert.equal(settingsOf('flushed').closed_ports, { 3000: 'login' })
+})
+
+test('"expose: none" removes lost rules from the disk, or the next boot would load them', async () => {
+  await buildServing('freed')
+  put('freed', serving('none'))
+  loseRules('freed')
+  await finish('environment_apply', 'freed')
+  assert.ok(lastStepsOf('freed').includes('Open the ports of services'))
+})
+
 test.run()

@@ -12,8 +12,21 @@ import { JARVIS_HOST } from './access.ts'
 const openPorts = guestRule((guest, { openEnvironments = [] }) => {
   const environment = openEnvironments.find(({ vmid }) => vmid === guest.vmid)
   if (!environment) return undefined
-  const { name, ports, failure } = environment
+  const { name, ports, failure, whyUnread } = environment
   const [noun, them] = ports.length === 1 ? ['port', 'it'] : ['the ports', 'them']
+  if (whyUnread !== undefined && !failure)
+    return {
+      says: 'may be open around its login',
+      words: {
+        why: [
+          `Jarvis cannot read whether ${noun} ${list(ports)} ${ports.length === 1 ? 'is' : 'are'} closed. ${withStop(whyUnread)}`,
+        ],
+      },
+      evidence: [],
+      nextStep:
+        'Check that "nft list table inet jarvis" works in it, or stop it and start it again.',
+      detail: name,
+    }
   const why = failure
     ? `Jarvis could not close ${noun} ${list(ports)}, and will try again. ${withStop(failure.text)}`
     : `Jarvis has not closed ${noun} ${list(ports)} to the network.`

@@ -1,9 +1,15 @@
 /** Compares the recorded ports with the rules that are loaded, because a restore, a rollback or a flush can take those away. */
+import { isDeepStrictEqual } from 'node:util'
+import { AppError, toAppError } from '../../../base/errors.ts'
 import { hasEnded, runOn } from '../../../cluster/machine.ts'
+import type { ClosedPorts } from '../files/schema.ts'
 import { buildPortReading } from '../services/closed-ports.ts'
 import { findContainer } from './find-container.ts'
 import { type BuildServices, hostNameOf } from './services.ts'
 import type { Environment } from './store.ts'
+
+/** Both count failed readings, of which there is one a minute. Ports that count as open are closed anew, which is a job. */
+const [DISTRUST_AFTER, DISTRUST_EVERY] = [10, 360]
 
 /** A restored container may have another address or host key, so its node is the second way in. */
 const readPorts = async (services: BuildServices, environment: Environment): Promise<string> => {
@@ -14,25 +20,52 @@ const readPorts = async (services: BuildServices, environment: Environment): Pro
     .catch(() => undefined)
   if (direct && hasEnded(direct.stdout)) return direct.stdout
   const { ref } = await findContainer(services, environment)
-  return (await runOn(services.nodes, ref, call)).stdout
+  const { stdout } = await runOn(services.nodes, ref, call)
+  if (hasEnded(stdout)) return stdout
+  throw new AppError('failed', 'The container gives no answer about its nftables rules.')
 }
 
-/**
- * Takes each port that it finds open out of the record. A job may change the rules meanwhile, so `findEndedJob` gives
- * the id of the newest job, or undefined while one is open. Throws like `findContainer` and `runOn`.
- */
-export const measurePorts = async (
+type PortMeasureOptions = {
+  /** The id of its newest job, or undefined while one is open, because a job may change the rules during a reading. */
+  findEndedJob(environment: Environment): number | undefined
+  /** The ports that a closing would record for it. */
+  planPorts(environment: Environment): ClosedPorts | undefined
+}
+
+/** The result takes each port that it finds open out of the record, and throws if it cannot read the rules. */
+export const createPortMeasure = (
   services: BuildServices,
-  environment: Environment,
-  findEndedJob: () => number | undefined,
-): Promise<void> => {
-  const job = findEndedJob()
-  if (job === undefined) return
-  const output = await readPorts(services, environment)
-  if (!hasEnded(output) || findEndedJob() !== job) return
-  const lines = output.split('\n')
-  const recorded = Object.entries(environment.settings.closed_ports ?? {})
-  const closed = recorded.filter(([port]) => !lines.includes(`open ${port}`))
-  if (closed.length < recorded.length)
-    services.store.setClosedPorts(environment.id, Object.fromEntries(closed))
+  { findEndedJob, planPorts }: PortMeasureOptions,
+): ((environment: Environment) => Promise<void>) => {
+  const { store } = services
+  /** The readings that have failed in a row, by id. */
+  const failures = new Map<string, number>()
+
+  const countFailure = (environment: Environment, thrown: unknown): void => {
+    const { id, settings } = environment
+    const count = (failures.get(id) ?? 0) + 1
+    failures.set(id, count)
+    if (count % DISTRUST_EVERY !== DISTRUST_AFTER) return
+    store.change(id, { whyPortsUnread: toAppError(thrown).message })
+    // A closing follows the file, so it would open a closed port if the file has an edit that nobody has applied.
+    const planned = planPorts({ ...environment, settings: { ...settings, closed_ports: {} } })
+    if (isDeepStrictEqual(planned, settings.closed_ports)) store.setClosedPorts(id, {})
+  }
+
+  return async (environment) => {
+    const { id, settings, whyPortsUnread } = environment
+    const job = findEndedJob(environment)
+    if (job === undefined) return
+    const output = await readPorts(services, environment).catch((thrown) => {
+      if (findEndedJob(environment) === job) countFailure(environment, thrown)
+      throw thrown
+    })
+    if (findEndedJob(environment) !== job) return
+    failures.delete(id)
+    if (whyPortsUnread !== undefined) store.change(id, { whyPortsUnread: undefined })
+    const lines = output.split('\n')
+    const recorded = Object.entries(settings.closed_ports ?? {})
+    const closed = recorded.filter(([port]) => !lines.includes(`open ${port}`))
+    if (closed.length < recorded.length) store.setClosedPorts(id, Object.fromEntries(closed))
+  }
 }

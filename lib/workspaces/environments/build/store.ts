@@ -31,6 +31,8 @@ export type Environment = {
   deletesAtEnd: boolean
   warnedAt: number | undefined
   usedAt: number | undefined
+  /** Why its loaded rules could not be read for a long time. The next reading clears it. */
+  whyPortsUnread?: string | undefined
 }
 
 type Data = {
@@ -51,6 +53,7 @@ type Data = {
   deletes_at_end: number
   warned_at: number | null
   used_at: number | null
+  why_ports_unread: string | null
 }
 
 type Changes = Partial<
@@ -67,6 +70,7 @@ type Changes = Partial<
     | 'deletesAtEnd'
     | 'warnedAt'
     | 'usedAt'
+    | 'whyPortsUnread'
   >
 >
 const COLUMNS: Record<keyof Changes, string> = {
@@ -81,6 +85,7 @@ const COLUMNS: Record<keyof Changes, string> = {
   deletesAtEnd: 'deletes_at_end',
   warnedAt: 'warned_at',
   usedAt: 'used_at',
+  whyPortsUnread: 'why_ports_unread',
 }
 
 export type EnvironmentStore = ReturnType<typeof createEnvironmentStore>
@@ -186,4 +191,5 @@ const decode = (row: Data): Environment => ({
   deletesAtEnd: row.deletes_at_end === 1,
   warnedAt: row.warned_at ?? undefined,
   usedAt: row.used_at ?? undefined,
+  whyPortsUnread: row.why_ports_unread ?? undefined,
 })

@@ -6,7 +6,7 @@ import {
   provisionSteps,
   scriptsAtStart,
 } from '../build/provision-scripts.ts'
-import { replacePorts } from '../services/closed-ports.ts'
+import { listOpenPorts, replacePorts } from '../services/closed-ports.ts'
 import { differencesOf, type SettingDiff } from './differences.ts'
 import type { ResolvedEnvironment } from './schema.ts'
 
@@ -76,7 +76,9 @@ export const findNewScripts = (
   present: ResolvedEnvironment,
   wanted: ResolvedEnvironment,
 ): ProvisionStep[] => {
-  const known = [present, onlyNew(present, present)].flatMap((settings) =>
+  // The disk may still have the rules of a port that was found open, so the record does not tell what is there.
+  const sure = listOpenPorts(present).length > 0 ? { ...present, closed_ports: undefined } : present
+  const known = [sure, onlyNew(sure, sure)].flatMap((settings) =>
     scriptsOf(settings).map((step) => identify(step, present)),
   )
   const added = onlyNew(present, wanted)

@@ -213,14 +213,16 @@ export const buildNodeClosing = (vmid: number, ports: ClosedPorts): ScriptCall =
 
 /**
  * Takes `PORT:WHO` for each recorded port, and prints `open PORT` if no loaded rule closes it that far. It has no answer
- * while the boot has yet to load the rules, or if nft crashes.
+ * while the boot has yet to load the rules, or if nft fails. Without nft, the boot has loaded none.
  */
 const READ_PORTS = guestScript(
   'read-ports',
   `PATH=$PATH:${NODE_NFT}
 [ "$(systemctl is-system-running 2>/dev/null)" != initializing ] || exit 1
-rules=$(nft -nn list chain inet jarvis services 2>/dev/null)
-[ $? -le 127 ] || exit 1
+tables= rules=
+[ ! -x "$(command -v nft)" ] || tables=$(nft list tables) || exit 1
+if echo "$tables" | grep -qx 'table inet jarvis'; then rules=$(nft -nn list table inet jarvis) || exit 1; fi
+case $rules in *'flags dormant'*) rules= ;; esac
 for one; do
   drops=$(echo "$rules" | grep "tcp dport \${one%:*} .* drop$")
   [ "\${one#*:}" = lan ] || drops=$(echo "$drops" | grep -v saddr)

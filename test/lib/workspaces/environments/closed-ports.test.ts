@@ -59,10 +59,13 @@ test('the reading finds each port that the loaded rules leave open', () => {
   const ports = findPortsToClose(services)
   const { script, args } = buildPortReading(ports)
   const steps = `look() { echo $(sh -c "$READ" sh ${args.join(' ')}); }
-    look; sh -c "$CLOSE"; look; sh -c "$OLDER"; look; nft flush ruleset; look
+    look; sh -c "$CLOSE"; look; sh -c "$OLDER"; look
+    nft add table inet jarvis '{ flags dormant; }'; look; nft flush ruleset; look
     mount -t tmpfs none /usr/local/sbin; cd /usr/local/sbin
     echo 'echo initializing' >systemctl; chmod +x systemctl; look
-    mv systemctl nft; echo 'exit 139' >nft; look; echo last`
+    mv systemctl nft; echo 'exit 139' >nft; look
+    echo 'exit 1' >nft; look; echo 'exit 127' >nft; look
+    rm nft; mount --bind /dev/null "$(command -v nft)"; look; echo last`
   const { stdout, stderr } = spawnSync('unshare', ['-nm', 'sh', '-c', NETWORK, 'sh', steps], {
     encoding: 'utf8',
     env: {
@@ -73,7 +76,7 @@ test('the reading finds each port that the loaded rules leave open', () => {
     },
   })
   const both = 'open 3000 open 3001 end'
-  const expected = [both, 'end', 'open 3000 end', both, '', '', 'last']
+  const expected = [both, 'end', 'open 3000 end', both, both, '', '', '', '', both, 'last']
   assert.equal(stdout.trim().split('\n'), expected, stderr)
 })
 
