@@ -157,8 +157,7 @@ export const approvalJson = (m: ApprovalPage) => {
     goes: f.goes || (f.expected ?? 'Unknown'),
     stays: f.stays,
     warnings: f.warnings,
-    // Scripts of earlier releases look for the warnings here.
-    checked: [...f.checked, ...f.warnings.map((warning) => `CAREFUL: ${warning}`)],
+    checked: f.checked,
     calls: f.calls,
     listings: f.listings.map(({ title, lines, why }) => ({ title, lines, why: why ?? null })),
     expected: f.expected ?? null,
