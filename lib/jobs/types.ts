@@ -61,6 +61,8 @@ export type JobStep<Input> = {
   isOpenEnded?: boolean | undefined
   /** A person may skip it after it failed. */
   canSkip?: boolean | undefined
+  /** It keeps the state from before a change, so it never runs again once the next step has begun. */
+  keepsFormerState?: boolean
 }
 
 export type JobKind<Input = never> = {

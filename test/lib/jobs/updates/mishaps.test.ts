@@ -34,4 +34,16 @@ test('a cancellation during the result says that the guest is updated, and offer
   assert.equal([state, left.followUp, t.version()], ['cancelled', undefined, '2'])
 })
 
+test('an installed update is not tried again from a step that would replace its snapshot', async () => {
+  const t = await open()
+  t.publish('2')
+  const { jobs } = t.scene.jarvis
+  const cancel = () => jobs.open().map(({ id, by }) => jobs.cancel(id, by))
+  const job = await t.ended(await t.runUntil('Check after', ...UPDATE, cancel))
+  const [id, by] = [job.id, { ...job.by, scope: 'admin' }]
+  for (const from of ['Download', 'Snapshot'])
+    assert.throws(() => jobs.retry(id, by, from), /Snapshot has kept the state from before/)
+  assert.is((await t.ended(jobs.retry(id, by, 'Check after').id)).state, 'done')
+})
+
 test.run()
