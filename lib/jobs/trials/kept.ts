@@ -2,7 +2,7 @@
 
 import { days } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
-import type { Job } from '../../base/job.ts'
+import { asWork, type Job } from '../../base/job.ts'
 import { keyIn, type SiteId, splitKey } from '../../base/sites.ts'
 import { KEPT_IN } from '../../cluster/changes/types.ts'
 import type { VersionStore } from '../../cluster/changes/version-store.ts'
@@ -57,7 +57,7 @@ const whyKeptIsLost = (job: Job, siteOf: SiteOf): string | undefined => {
   const { site, key } = splitKey(job.target)
   const { clearedAt = 0, jobWithoutImage } = siteOf(site)?.changes.versions.inspectionOf(key) ?? {}
   if (jobWithoutImage === job.id) return 'the newer image is neither in the guest nor in a registry'
-  if (clearedAt <= job.endedAt!) return undefined
+  if (clearedAt <= asWork(job).endedAt!) return undefined
   if (script) return 'its copies have been deleted to free space'
   return versions?.program ? 'the newer program has been deleted to free space' : undefined
 }
