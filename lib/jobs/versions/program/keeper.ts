@@ -1,4 +1,7 @@
-/** Keeps a program as an archive, without the data that lies in its folders. */
+/**
+ * Keeps a program as an archive, without the data that lies in its folders. Its manifest has the rows of `list_place`,
+ * in which awk finds the class as `$1`, the size as `$2` and the path as `$5`.
+ */
 import {
   LIST_PLACE,
   OWN_SETTINGS,

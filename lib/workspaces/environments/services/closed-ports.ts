@@ -43,7 +43,10 @@ export const listOpenPorts = ({ services, closed_ports = {} }: ResolvedEnvironme
     .filter(([port, who]) => closed_ports[port] !== who && closed_ports[port] !== 'login')
     .map(([port]) => port)
 
-/** The rules that close the open ports, but none of them further than the services in `file` ask for. */
+/**
+ * Returns the rules that close the open ports of the environment as it was built. Its `file` may have an edit that is
+ * not applied yet, and no port is closed further than that edit allows.
+ */
 export const tightenPorts = (
   present: ResolvedEnvironment,
   file: readonly EnvironmentService[],

@@ -1,4 +1,4 @@
-/** Asks a machine for the tables of a database server, and keeps the record of that server. */
+/** Reads checksums of the tables of a database server, by which Jarvis later tells whether an update has converted them. */
 import { seconds } from '../../../../base/clock.ts'
 import { hasEnded, runOn } from '../../../machine.ts'
 import type { MachineAccess } from '../listing.ts'
@@ -6,7 +6,7 @@ import { addReading } from './compare.ts'
 import { QUESTIONS, READ_TABLES } from './scripts.ts'
 import type { DatabaseTable, DatabaseTables, ServerRecord } from './types.ts'
 
-/** The client of MariaDB puts a tab between two fields. */
+/** A table has the checksum of its columns, those of its first rows, and its name. The client of MariaDB puts tabs between them. */
 const LINE = /^(?:database (.{1,64})|table (\w{1,10})\s([\w,]{1,200}|-)\s(.{1,200}))$/gm
 
 /** Returns undefined unless the script has read every table. */
