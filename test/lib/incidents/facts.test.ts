@@ -265,7 +265,7 @@ facts('a repair is chosen by the cause of its problem, whatever the problem says
           kindInfo(kind).repair!.steps({ ...p, says: '' }, { snapshot, problems: [p] })?.[0]?.tool,
       )
   const certificates = [true, false].map((isAcme) => ({
-    file: 'pveproxy-ssl.pem',
+    file: isAcme ? 'pveproxy-ssl.pem' : 'own.pem',
     isAcme,
     expiresAt: snapshot.now + days(5),
   }))
