@@ -3,7 +3,7 @@ import { type Clock, minutes, seconds } from '../../base/clock.ts'
 import { errorText, type OutcomeCode, toAppError } from '../../base/errors.ts'
 import type { Requester } from '../../base/requester.ts'
 import type { Course } from '../../incidents/repairs/course.ts'
-import type { DecidedPlan } from '../../incidents/repairs/plan.ts'
+import { type DecidedPlan, isAttemptOf } from '../../incidents/repairs/plan.ts'
 import type { AnyStep } from '../../incidents/repairs/repair.ts'
 import type { DryRun, ToolExecutor } from '../../tools/types.ts'
 import { RUNBOOK_CALLER } from './tool-step.ts'
@@ -117,11 +117,15 @@ export const createOffers = ({ tools, clock, onChecked, mayFixUnanswered }: Opti
   }
 
   return {
-    check(incident, { state, job, next, other }) {
+    check(incident, { state, job, next, other, plans, attempts }) {
       if (job || state === 'due') return false
       const now = clock.monotonic()
       const offers = listOffers(incident).filter(({ obstacle }) => obstacle)
-      for (const plan of [next, other]) {
+      // A refused step holds back those that lose more, until its dry run finds that it is gone for good.
+      const refused = plans.filter((plan) =>
+        attempts.some((one) => one.result === 'refused' && isAttemptOf(one, plan)),
+      )
+      for (const plan of new Set([next, other, ...refused])) {
         if (!plan || !isWayBack(plan) || offers.length >= MOST_REFUSALS) continue
         const known = all.get(incident) ?? new Map<string, Offer>()
         const offer = known.get(identify(plan)) ?? {
