@@ -128,7 +128,7 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
     outbox.lastSent(incident.id).size === 0 &&
     !promiseOf(incident)
   const wordHeld = (incident: Incident, status: RepairStatus | undefined): AlertMessage =>
-    heldFailures.has(incident.id)
+    heldFailures.has(incident.id) && status?.is !== 'approval'
       ? wordEscalation(incident, heldFailures.get(incident.id))
       : alarmOf(incident, status)
 

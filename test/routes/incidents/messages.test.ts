@@ -1,7 +1,7 @@
 /** Plays the commonest situations through the whole server, and keeps what their owner reads in messages.md. */
 import * as assert from 'uvu/assert'
 import { CONDUCTS } from '../../../lab/world/conduct.ts'
-import { minutes, seconds } from '../../../lib/base/clock.ts'
+import { minutes, seconds, sleep } from '../../../lib/base/clock.ts'
 import { headlineOf } from '../../../lib/base/sentences/problem.ts'
 import { openChecked } from '../../support/checked-stage.ts'
 import { keepCurrent } from '../../support/generated.ts'
@@ -25,6 +25,13 @@ const service =
     Object.assign(unit(), state)
 const behave = (conduct?: object) => service({ conduct })
 const both = (first, second) => (scene) => [first(scene), second(scene)]
+
+/** A real search for a backup takes longer than an alert waits for its result. */
+const slowStarts = ({ stage }) => {
+  const { guests } = stage.clusterJobs.siteOf(undefined).proxmox
+  const { start } = guests
+  guests.start = (...args) => sleep(stage.clock, seconds(20)).then(() => start(...args))
+}
 
 /** The owner presses the main button, and confirms. */
 const press = async ({ stage, alice, findProblem }) => {
@@ -60,7 +67,13 @@ const SITUATIONS: Record<string, Situation> = {
     breakService,
     service({ state: 'active', isBroken: false }),
   ),
-  'Only a backup helps': outage('adguard', fault('service-corrupt', '302'), press, press),
+  'Only a backup helps': outage(
+    'adguard',
+    both(fault('service-corrupt', '302'), slowStarts),
+    press,
+    () => {},
+    press,
+  ),
   'A service loses its USB device': outage(
     'home',
     both(breakService, service({ lacks: '/dev/ttyUSB0' })),
