@@ -91,6 +91,10 @@ export type Job = JobFacts & {
   workEnd?: WorkEnd | undefined
 }
 
+/** The step that has called a tool ends when the work begins, so people see the steps of that work in its place. */
+export const listShownSteps = ({ steps, outer }: Job): StepRow[] =>
+  steps.filter(({ name }) => name !== outer?.step)
+
 /** Returns a job as far as its work goes, which can have succeeded although the problem persists. */
 export const asWork = (job: Job): Job => {
   const { outer, workEnd } = job

@@ -3,7 +3,7 @@
 import { isRepair } from '../../lib/assistant/runbooks/job.ts'
 import { approvalOf } from '../../lib/assistant/runbooks/tool-step.ts'
 import { visibleTo } from '../../lib/base/hidden-commands.ts'
-import { asOuter, type Job } from '../../lib/base/job.ts'
+import { asOuter, type Job, listShownSteps } from '../../lib/base/job.ts'
 import type { Requester } from '../../lib/base/requester.ts'
 import { isServiceOutage } from '../../lib/base/sentences/problem.ts'
 import { splitKey } from '../../lib/base/sites.ts'
@@ -18,7 +18,7 @@ import type { RouteServices } from '../context.ts'
 import { listUndoButtons } from './undo-buttons.ts'
 
 export const readCourse = (app: RouteServices, job: Job, reader: Requester): JobCourse => ({
-  steps: job.steps.filter(({ state }) => job.state === 'running' || state !== 'waiting'),
+  steps: listShownSteps(job).filter(({ state }) => job.state === 'running' || state !== 'waiting'),
   undo: listUndoButtons(app, job, reader),
   approvals: (isRepair(job) ? asOuter(job).steps : [])
     .map(({ name }) => approvalOf(app.jobs.saved(job.id, name)))
@@ -68,7 +68,7 @@ export const findWaitingJob = ({ jobs }: RouteServices, { plan }: Approval): Job
 /** Returns undefined unless the job is running. */
 export const measureProgress = (job: Job | undefined): RepairProgress | undefined => {
   if (job?.state !== 'running') return undefined
-  const { steps } = job
+  const steps = listShownSteps(job)
   const over = steps.filter(({ state }) => state === 'done' || state === 'skipped').length
   return { step: Math.min(over + 1, steps.length), steps: steps.length }
 }

@@ -3,7 +3,7 @@
 import { html } from 'hono/html'
 import { stepTitle } from '../../lib/base/display-names.ts'
 import { count, duration } from '../../lib/base/format.ts'
-import type { Job, StepRow } from '../../lib/base/job.ts'
+import { type Job, listShownSteps, type StepRow } from '../../lib/base/job.ts'
 import { isKeyOf } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { button } from '../components/button.ts'
@@ -47,17 +47,18 @@ export const stepsId = (id: number) => `job-${id}`
 export const jobSteps = (m: JobView): Html => {
   const { job, now, canSkip, canRetry } = m
   const [sign, word] = signs[job.state]
-  const done = job.steps.filter((s) => s.state === 'done').length
-  const steps = html`${phasesOf(job.steps).map((ofPhase) => phaseList(ofPhase, m))}`
+  const shown = listShownSteps(job)
+  const done = shown.filter((s) => s.state === 'done').length
+  const steps = html`${phasesOf(shown).map((ofPhase) => phaseList(ofPhase, m))}`
   return panel({
     id: stepsId(job.id),
     title: job.state === 'running' ? 'Progress' : 'Result',
     now,
     limit: Number.POSITIVE_INFINITY,
     state: 'fresh',
-    count: `${done} of ${count(job.steps.length, 'step')}`,
+    count: `${done} of ${count(shown.length, 'step')}`,
     body: html`<p class="job-end" data-job="${job.state}"${canSkip ? ' data-skip' : ''}${canRetry ? ' data-retry' : ''}>${glyph(sign, word)} ${job.state === 'running' ? `Running for ${duration((now - job.startedAt) / 1000)}` : endOf(job)}</p>${followUpForm(m)}
-${job.state === 'running' ? html`${meter({ value: done / job.steps.length })}${presentStep(job)}` : ''}${fold(`job-steps-${job.id}`, 'All steps', steps, isKeyOf('environment', job.target))}`,
+${job.state === 'running' ? html`${meter({ value: done / shown.length })}${presentStep(job)}` : ''}${fold(`job-steps-${job.id}`, 'All steps', steps, isKeyOf('environment', job.target))}`,
   })
 }
 

@@ -66,7 +66,7 @@ test('a typo leads from watching to waiting, and a wall sees neither its lines n
   await until(() => stage.safety.approvals.waiting().length > 0)
   await approveIn(stage, alice, stage.safety.approvals.waiting()[0].id)
   await until(() => !step())
-  assert.match(await page(), /data-doing="repairing".*step \d of 8/s)
+  assert.match(await page(), /data-doing="repairing".*step \d of 7/s)
   await until(() => !step() && stage.jobs.open().length === 0, minutes(10))
   const after = await hear()
   assert.is(after.state, 'watching')

@@ -262,7 +262,7 @@ test('rules that cannot be read are loaded again once, and a warning says why un
   assert.is(warningOf('blind'), undefined)
 })
 
-test('a reset does not take lost rules for the wish to open the ports', async () => {
+test('a reset does not take lost rules for the request to open the ports', async () => {
   await buildServing('flushed')
   loseRules('flushed')
   await finish('environment_reset', 'flushed', { name: 'flushed', backUp: false })
