@@ -91,8 +91,8 @@ test('every fault leads to its fix or its reason in three clicks', async () => {
       await stage.skip(minutes(1))
       // The last looks are judged in the next pass of the rules.
       await stage.pass(seconds(1))
-      // The next daemon causes the same problem.
-      if (each) await waitFor(stage, () => added().length === 0)
+      // The next daemon causes the same problem, and the next fault of a container would continue its incident.
+      if (each || name === 'docker-crashed') await waitFor(stage, () => added().length === 0)
     }
   }
   assert.equal(deadEnds, [])
