@@ -6,6 +6,7 @@ import * as assert from 'uvu/assert'
 import { applyConfig, configOf } from '../../../lab/proxmox/endpoints/guests.ts'
 import { insideOf } from '../../../lab/world/insides.ts'
 import { checkShape } from '../../../lib/base/config/checks.ts'
+import { asOuter } from '../../../lib/base/job.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import * as schemas from '../../../routes/checks/schemas.ts'
 import { allow, call } from '../../support/actions.ts'
@@ -576,7 +577,7 @@ routes(
     await send(`/incidents/${incident}/revert`, { change: String(change().id) })
     await until(() => safety.approvals.waiting().length > 0)
     await allow(jarvis, safety.approvals.waiting()[0].id)
-    const { state, steps } = await jobs.ended(runbooks.jobOf(incident).id)
+    const { state, steps } = asOuter(await jobs.ended(runbooks.jobOf(incident).id))
     assert.equal([state, steps.length, checks.find(name).status], ['done', 2, 'up'])
   },
 )
