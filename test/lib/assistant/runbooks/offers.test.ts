@@ -18,9 +18,9 @@ test('an alert waits for the policy when an offered change becomes the proved ca
     const checked = new Promise((done) => {
       onChecked = done
     })
-    assert.ok(offers.check(1, { next }))
+    assert.ok(offers.check(1, { next, plans: [] }))
     await checked
-    assert.not.ok(offers.check(1, { next }))
+    assert.not.ok(offers.check(1, { next, plans: [] }))
   }
   await expectOneWait(plan)
   await expectOneWait({ ...plan, mayBeAnnounced: true })
