@@ -93,7 +93,10 @@ const stepsOf = (
   ]
   const leaving = stage(STEPS.leave, (step) => leave(site(), step, update, silence(step)))
   const rebooting = [
-    stage(STEPS.reboot, (step) => reboot(site(), step, update, silence(step))),
+    {
+      ...stage(STEPS.reboot, (step) => reboot(site(), step, update, silence(step))),
+      keepsFormerState: true,
+    },
     stage(STEPS.back, async (step) => {
       const back = await bringBack(site(), step, update, silence(step))
       const { kernel } = await site().proxmox.nodes.status(node)

@@ -50,6 +50,17 @@ test('guests leave for the reboot and come back, and the new kernel runs', async
   assert.equal(places(s), AT_HOME)
 })
 
+test('a retry does not reboot a node twice, which would forget the guests that ran', async () => {
+  const s = await withKernel()
+  const { jobs } = s.scene.jarvis
+  const cancel = () => jobs.open().map(({ id, by }) => jobs.cancel(id, by))
+  const job = await s.ended(await s.runUntil('Bring its', 'node_update', MIGRATING, cancel))
+  assert.throws(
+    () => jobs.retry(job.id, { ...job.by, scope: 'admin' }, 'Reboot'),
+    /Reboot has kept the state from before/,
+  )
+})
+
 test('guests have left before the first package is installed', async () => {
   const s = await withKernel()
   addToHa(s.world.guest(101))
