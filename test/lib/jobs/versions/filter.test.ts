@@ -67,6 +67,12 @@ test('the copy of a replaced program loses its secrets once, and nothing else', 
   assert.is(sh('ls -i versions/a'), inode)
 })
 
+test('only root can read a copy, before and after it is filtered', async () => {
+  assert.is(sh('find versions -perm /077'), '')
+  await run()
+  assert.is(sh('find versions -perm /077'), '')
+})
+
 test('a file that only the copy still has stays for 14 days', async () => {
   sh('rm shop/.env.production')
   await run()
