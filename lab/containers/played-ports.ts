@@ -4,11 +4,10 @@ import { connect } from 'node:net'
 import { type Duplex, Transform } from 'node:stream'
 import type { Guest } from '../world/types.ts'
 
-/** The output of the script `read-ports`, which takes `PORT:WHO` for each port. */
-export const listLostPorts = (guest: Guest, ports: readonly string[]): string => {
-  if (guest.hasBrokenNft) return ''
-  const lost = guest.hasLostRules ? ports : []
-  return [...lost.map((one) => `open ${one.split(':')[0]}\n`), 'end\n'].join('')
+/** The output of the script `read-ports`. */
+export const readRules = ({ hasBrokenNft, hasLostRules }: Guest): string => {
+  if (hasBrokenNft) return ''
+  return hasLostRules ? 'open\nend\n' : 'end\n'
 }
 
 /** Rejects if nothing listens. Never reaches a port of this machine that `guest.ports` does not name. */

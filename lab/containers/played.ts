@@ -11,7 +11,7 @@ import { ipOf } from '../world/new-guests.ts'
 import { inGuest } from '../world/place.ts'
 import type { World } from '../world/world.ts'
 import type { DiskName, MachineKind } from './containers.ts'
-import { connectToPort, listLostPorts } from './played-ports.ts'
+import { connectToPort, readRules } from './played-ports.ts'
 import { createPlayedScripts, type PlayedScripts } from './played-scripts.ts'
 
 type Options = {
@@ -52,10 +52,9 @@ export const playedContainers = async (options: Options): Promise<MachineKind> =
       const scripts: PlayedScripts = {
         ...disk.scripts,
         async answer(words, input) {
-          const [, , script = '', , ...args] = words
+          const [, , script = ''] = words
           if (guest.failsLooks && LOOKS.test(script)) return { out: '', code: 124 }
-          if (script.startsWith('# jarvis read-ports\n'))
-            return { out: listLostPorts(guest, args), code: 0 }
+          if (script.startsWith('# jarvis read-ports\n')) return { out: readRules(guest), code: 0 }
           return disk.scripts.answer(words, async () => {
             const text = await input()
             return guest.lacksDns && text.includes('apt-get') ? text + APT_WITHOUT_DNS : text

@@ -5,7 +5,7 @@
 
 import { applicationLog } from '../activity/log.ts'
 import { listUsageRows } from '../activity/usage.ts'
-import { listLostPorts } from '../containers/played-ports.ts'
+import { readRules } from '../containers/played-ports.ts'
 import { listSupervisorRows, supervisorScripts } from '../home-assistant/guest.ts'
 import {
   DATA_MOUNT,
@@ -254,7 +254,7 @@ const scripts = new Map<string | undefined, Script>([
   ['application-log', applicationLog],
   ['ask-http', (args, guest, _, world) => askHttp(args, guest, world)],
   ['ask-protocol', (args, guest, _, world) => askProtocol(args, guest, world)],
-  ['read-ports', (args, guest) => ({ out: listLostPorts(guest, args) })],
+  ['read-ports', (_, guest) => ({ out: readRules(guest) })],
   ['virtual-hosts', virtualHosts],
   ['short-lived-containers', () => lines()],
   ['ask-port', (args, guest, _, world) => askPort(args, guest, world)],

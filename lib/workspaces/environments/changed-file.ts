@@ -10,7 +10,7 @@ import { differencesOf } from './files/differences.ts'
 import type { EnvironmentFileChange, EnvironmentFiles } from './files/environment-files.ts'
 import { type RedPart, redPartsOf, secretPartsOf, unreviewedPart } from './files/red-parts.ts'
 import type { EnvironmentService, ResolvedEnvironment } from './files/schema.ts'
-import { listOpenPorts, tightenPorts } from './services/closed-ports.ts'
+import { hasClosedPorts, listOpenPorts, tightenPorts } from './services/closed-ports.ts'
 
 type Files = Pick<EnvironmentFiles, 'resolve' | 'unreviewed'>
 
@@ -47,13 +47,18 @@ export const rereadForApply = (files: Files, environment: Environment): Reread =
   return file ? review(files, environment, planApplying(present, file)) : closeOnly(present, [])
 }
 
-/** Takes from the file only which ports the owner wants open. A file with mistakes keeps none open. */
+/**
+ * Takes from the file only which ports the owner wants open. A file with mistakes keeps none open. Lost rules, whose record
+ * is empty, come back as they were applied, because nobody may have approved an edit of the file.
+ */
 export const rereadForClosing = (files: Files, environment: Environment): Reread => {
+  const { settings } = environment
+  if (settings.closed_ports && !hasClosedPorts(settings)) return closeOnly(settings, [])
   try {
-    return closeOnly(environment.settings, readFile(files, environment).services)
+    return closeOnly(settings, readFile(files, environment).services)
   } catch (thrown) {
     if (!['not-found', 'invalid', 'conflict'].includes(toAppError(thrown).kind)) throw thrown
-    return closeOnly(environment.settings, [])
+    return closeOnly(settings, [])
   }
 }
 

@@ -272,10 +272,9 @@ export const createEnvironments = (options: EnvironmentsOptions): Environments =
       isRunning: (environment) => isRunning(environment) === true,
       isInUse: async (environment) =>
         (await findUse(shell, hostNameOf(environment))).now.length > 0,
-      measure: createPortMeasure(services, {
-        findEndedJob: (one) => (openJob(one) ? undefined : (lastJob(one)?.id ?? 0)),
-        planPorts: (one) => planClosing(one).settings.closed_ports,
-      }),
+      measure: createPortMeasure(services, (environment) =>
+        openJob(environment) ? undefined : (lastJob(environment)?.id ?? 0),
+      ),
       jobsOf: ({ name }) => jobs.latestOn(CLOSING_JOB, targetOf(name)),
     }),
     async findWork(environment) {

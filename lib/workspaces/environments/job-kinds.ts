@@ -49,9 +49,12 @@ const requestAgain = (kind: string, { settings: { name } }: BuildInput): FollowU
 /** The record follows the container, also if a later step has failed, or a person has skipped this one. */
 const recordPorts = (store: EnvironmentStore, { steps, input }: Job): void => {
   const { id, settings, before } = input as BuildInput & Partial<ApplyInput>
-  const state = steps.find(({ name }) => name === CLOSE_PORTS || name === OPEN_PORTS)?.state
-  if (state !== 'done' && state !== 'skipped') return
-  store.setClosedPorts(id, (state === 'done' ? settings : before)?.closed_ports)
+  const step = steps.find(({ name }) => name === CLOSE_PORTS || name === OPEN_PORTS)
+  if (step?.state === 'skipped') store.setClosedPorts(id, before?.closed_ports)
+  if (step?.state !== 'done') return
+  // Beside the former services, the empty record of opened ports would look like lost rules.
+  const services = step.name === OPEN_PORTS ? settings.services : undefined
+  store.setClosedPorts(id, settings.closed_ports, services)
 }
 
 type Others = {

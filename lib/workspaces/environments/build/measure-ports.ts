@@ -1,8 +1,6 @@
 /** Compares the recorded ports with the rules that are loaded, because a restore, a rollback or a flush can take those away. */
-import { isDeepStrictEqual } from 'node:util'
 import { AppError, toAppError } from '../../../base/errors.ts'
 import { hasEnded, runOn } from '../../../cluster/machine.ts'
-import type { ClosedPorts } from '../files/schema.ts'
 import { buildPortReading } from '../services/closed-ports.ts'
 import { findContainer } from './find-container.ts'
 import { type BuildServices, hostNameOf } from './services.ts'
@@ -25,35 +23,28 @@ const readPorts = async (services: BuildServices, environment: Environment): Pro
   throw new AppError('failed', 'The container gives no answer about its nftables rules.')
 }
 
-type PortMeasureOptions = {
-  /** The id of its newest job, or undefined while one is open, because a job may change the rules during a reading. */
-  findEndedJob(environment: Environment): number | undefined
-  /** The ports that a closing would record for it. */
-  planPorts(environment: Environment): ClosedPorts | undefined
-}
-
-/** The result takes each port that it finds open out of the record, and throws if it cannot read the rules. */
+/**
+ * The result empties the record unless the loaded rules are those of Jarvis, and throws if it cannot read them. A job may
+ * change the rules during a reading, so `findEndedJob` gives the id of the newest job, or undefined while one is open.
+ */
 export const createPortMeasure = (
   services: BuildServices,
-  { findEndedJob, planPorts }: PortMeasureOptions,
+  findEndedJob: (environment: Environment) => number | undefined,
 ): ((environment: Environment) => Promise<void>) => {
   const { store } = services
   /** The readings that have failed in a row, by id. */
   const failures = new Map<string, number>()
 
-  const countFailure = (environment: Environment, thrown: unknown): void => {
-    const { id, settings } = environment
+  const countFailure = ({ id }: Environment, thrown: unknown): void => {
     const count = (failures.get(id) ?? 0) + 1
     failures.set(id, count)
     if (count % DISTRUST_EVERY !== DISTRUST_AFTER) return
     store.change(id, { whyPortsUnread: toAppError(thrown).message })
-    // A closing follows the file, so it would open a closed port if the file has an edit that nobody has applied.
-    const planned = planPorts({ ...environment, settings: { ...settings, closed_ports: {} } })
-    if (isDeepStrictEqual(planned, settings.closed_ports)) store.setClosedPorts(id, {})
+    store.setClosedPorts(id, {})
   }
 
   return async (environment) => {
-    const { id, settings, whyPortsUnread } = environment
+    const { id, whyPortsUnread } = environment
     const job = findEndedJob(environment)
     if (job === undefined) return
     const output = await readPorts(services, environment).catch((thrown) => {
@@ -63,9 +54,6 @@ export const createPortMeasure = (
     if (findEndedJob(environment) !== job) return
     failures.delete(id)
     if (whyPortsUnread !== undefined) store.change(id, { whyPortsUnread: undefined })
-    const lines = output.split('\n')
-    const recorded = Object.entries(settings.closed_ports ?? {})
-    const closed = recorded.filter(([port]) => !lines.includes(`open ${port}`))
-    if (closed.length < recorded.length) store.setClosedPorts(id, Object.fromEntries(closed))
+    if (output.split('\n').includes('open')) store.setClosedPorts(id, {})
   }
 }

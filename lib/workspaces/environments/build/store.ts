@@ -151,10 +151,14 @@ export const createEnvironmentStore = (db: Db) => ({
       [JSON.stringify(settings), Number(settings.at_end === 'delete'), id],
     ),
   /** Does nothing for an environment that is gone. */
-  setClosedPorts(id: string, closed_ports: ResolvedEnvironment['closed_ports']): void {
+  setClosedPorts(
+    id: string,
+    closed_ports: ResolvedEnvironment['closed_ports'],
+    services?: ResolvedEnvironment['services'],
+  ): void {
     const present = this.find(id)
     if (!present) return
-    this.setSettings(id, { ...present.settings, closed_ports })
+    this.setSettings(id, { ...present.settings, closed_ports, ...(services && { services }) })
     // Storing settings would bring back a deletion that the lease has dropped.
     this.change(id, { deletesAtEnd: present.deletesAtEnd })
   },

@@ -65,6 +65,7 @@ export const tightenPorts = (
 export const describePorts = (ports: readonly string[]): string =>
   `${ports.length === 1 ? 'port' : 'the ports'} ${list(ports)}`
 
+const HOOK = 'type filter hook prerouting priority -300'
 const NEW_CONNECTION = 'fib daddr type local tcp flags & (syn | ack) == syn'
 const STRANGERS = [
   'ip saddr != { 10.0.0.0/8, 100.64.0.0/10, 172.16.0.0/12, 192.168.0.0/16 }',
@@ -72,17 +73,15 @@ const STRANGERS = [
 ]
 
 /** The rules come before Docker rewrites the address of a published port. The containers of that Docker may still connect. */
-const writeRules = (ports: ClosedPorts): string => {
+const writeTable = (ports: ClosedPorts): string => {
   const drops = Object.entries(ports).flatMap(([port, who]) =>
     (who === 'lan' ? STRANGERS : ['']).map(
       (from) => `    tcp dport ${port} ${NEW_CONNECTION} ${from} drop`,
     ),
   )
-  return `table inet jarvis
-delete table inet jarvis
-table inet jarvis {
+  return `table inet jarvis {
   chain services {
-    type filter hook prerouting priority -300
+    ${HOOK}
     iifname "lo" accept
     iifname "docker0" accept
     iifname "br-*" accept
@@ -90,6 +89,9 @@ ${drops.join('\n')}
   }
 }`
 }
+
+const writeRules = (ports: ClosedPorts): string =>
+  `table inet jarvis\ndelete table inet jarvis\n${writeTable(ports)}`
 
 /** The unit loads the rules before the network is up, and after each start of Debian's own unit, which deletes all rules. */
 const UNIT_TEXT = `[Unit]
@@ -214,9 +216,23 @@ export const buildNodeClosing = (vmid: number, ports: ClosedPorts): ScriptCall =
   timeoutMs: seconds(90),
 })
 
+/** `nft -nn` prints `NEW_CONNECTION` in the first form in 0.9.8, 1.1.3 and 1.1.7, and in the second in 1.0.6. */
+const PRINTED_CONNECTIONS = [
+  'fib daddr type 2 tcp flags & (0x2 | 0x10) == 0x2',
+  'fib daddr type 2 tcp flags 0x2 / 0x2,0x10',
+]
+
+const listPrintedTables = (ports: ClosedPorts): string[] =>
+  PRINTED_CONNECTIONS.map((printed) =>
+    writeTable(ports)
+      .replaceAll(NEW_CONNECTION, printed)
+      .replace(HOOK, `${HOOK}; policy accept;`)
+      .replace(/\s+/g, ' '),
+  )
+
 /**
- * Takes `PORT:WHO` for each recorded port, and prints `open PORT` if no loaded rule closes it that far. It has no answer
- * while the boot has yet to load the rules, or if nft fails. Without nft, the boot has loaded none.
+ * Takes the forms in which nft may print the table of Jarvis, and prints `open` if the loaded one is none of them. It has
+ * no answer while the boot has yet to load the rules, or if nft fails. Without nft, the boot has loaded none.
  */
 const READ_PORTS = guestScript(
   'read-ports',
@@ -225,12 +241,7 @@ const READ_PORTS = guestScript(
 tables= rules=
 [ ! -x "$(command -v nft)" ] || tables=$(nft list tables) || exit 1
 if echo "$tables" | grep -qx 'table inet jarvis'; then rules=$(nft -nn list table inet jarvis) || exit 1; fi
-case $rules in *'flags dormant'*) rules= ;; esac
-for one; do
-  drops=$(echo "$rules" | grep "tcp dport \${one%:*} .* drop$")
-  [ "\${one#*:}" = lan ] || drops=$(echo "$drops" | grep -v saddr)
-  [ -n "$drops" ] || echo "open \${one%:*}"
-done
+printf '%s\\n' "$@" | grep -qxF "$(printf %s "$rules" | tr -s '[:space:]' ' ')" || echo open
 echo end`,
 )
 
@@ -239,6 +250,6 @@ export const buildPortReading = (
   ports: ClosedPorts,
 ): Required<Pick<ScriptCall, 'script' | 'args' | 'timeoutMs'>> => ({
   script: READ_PORTS,
-  args: Object.entries(ports).map(([port, who]) => `${port}:${who}`),
+  args: listPrintedTables(ports),
   timeoutMs: seconds(15),
 })

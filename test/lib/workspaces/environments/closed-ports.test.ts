@@ -1,6 +1,8 @@
 /** The rules run in the real nftables, between two network namespaces of their own. */
 import { spawnSync } from 'node:child_process'
+import { fileURLToPath } from 'node:url'
 import * as assert from 'uvu/assert'
+import { quote } from '../../../../lib/cluster/ssh/command.ts'
 import {
   buildNodeClosing,
   buildPortReading,
@@ -55,29 +57,65 @@ test('a service on all addresses is reached only from its container, also after 
   assert.equal(stdout.trim().split('\n'), [all, lan, '3002', all, lan, all], stderr)
 })
 
-test('the reading finds each port that the loaded rules leave open', () => {
+/** Each file has the output of `nft -nn list table inet jarvis` for these services, from Debian's package of that version. */
+const RECORDINGS = fileURLToPath(new URL('../../../recordings/nft', import.meta.url))
+const CHAIN = 'inet jarvis services'
+const CHANGES = [
+  `nft insert rule ${CHAIN} accept`,
+  `nft insert rule ${CHAIN} tcp dport 8080 tcp dport set 3000 return`,
+  `nft replace rule ${CHAIN} handle 2 iifname eth0 accept`,
+  `nft replace rule ${CHAIN} handle 5 tcp dport 3000 ip ttl 1 drop`,
+  `nft delete rule ${CHAIN} handle 7`,
+  `nft add table inet jarvis '{ flags dormant; }'`,
+  'sed s/prerouting/output/ /etc/jarvis-ports.nft | nft -f -',
+]
+
+const readAfter = (steps: string): string[] => {
   const ports = findPortsToClose(services)
   const { script, args } = buildPortReading(ports)
-  const steps = `look() { echo $(sh -c "$READ" sh ${args.join(' ')}); }
-    look; sh -c "$CLOSE"; look; sh -c "$OLDER"; look
-    nft add table inet jarvis '{ flags dormant; }'; look; nft flush ruleset; look
+  const look = `look() { echo $(sh -c "$READ" sh ${args.map((one) => quote(one)).join(' ')}); }`
+  const { stdout, stderr } = spawnSync(
+    'unshare',
+    ['-nm', 'sh', '-c', NETWORK, 'sh', `${look}\n${steps}`],
+    {
+      encoding: 'utf8',
+      env: {
+        ...process.env,
+        READ: script,
+        CLOSE: writeClosingScript(ports),
+        OLDER: writeClosingScript({ 3000: 'lan', 3001: 'login', 30000: 'login' }),
+      },
+    },
+  )
+  assert.is(stderr, '')
+  return stdout.trim().split('\n')
+}
+
+test('the reading finds rules that are lost or older, and has no answer if nft fails', () => {
+  const lines = readAfter(`look; sh -c "$CLOSE"; look; sh -c "$OLDER"; look; nft flush ruleset; look
     mount -t tmpfs none /usr/local/sbin; cd /usr/local/sbin
     echo 'echo initializing' >systemctl; chmod +x systemctl; look
     mv systemctl nft; echo 'exit 139' >nft; look
     echo 'exit 1' >nft; look; echo 'exit 127' >nft; look
-    rm nft; mount --bind /dev/null "$(command -v nft)"; look; echo last`
-  const { stdout, stderr } = spawnSync('unshare', ['-nm', 'sh', '-c', NETWORK, 'sh', steps], {
-    encoding: 'utf8',
-    env: {
-      ...process.env,
-      READ: script,
-      CLOSE: writeClosingScript(ports),
-      OLDER: writeClosingScript({ 3000: 'lan', 3001: 'login', 30000: 'login' }),
-    },
-  })
-  const both = 'open 3000 open 3001 end'
-  const expected = [both, 'end', 'open 3000 end', both, both, '', '', '', '', both, 'last']
-  assert.equal(stdout.trim().split('\n'), expected, stderr)
+    rm nft; mount --bind /dev/null "$(command -v nft)"; look`)
+  const open = 'open end'
+  assert.equal(lines, [open, 'end', open, open, '', '', '', '', open])
+})
+
+test('any change to the table counts as open, until a closing has replaced it', () => {
+  const steps = CHANGES.map((change) => `${change}; look; sh -c "$CLOSE"; look`)
+  assert.equal(
+    readAfter(['sh -c "$CLOSE"', ...steps].join('\n')),
+    CHANGES.flatMap(() => ['open end', 'end']),
+  )
+})
+
+test('the reading knows the table as each version of nft prints it', () => {
+  const lines = readAfter(`mount -t tmpfs none /usr/local/sbin; cd /usr/local/sbin
+    for recording in ${quote(RECORDINGS)}/*.txt; do
+      echo "[ \\$2 = tables ] && echo table inet jarvis || cat '$recording'" >nft; chmod +x nft; look
+    done`)
+  assert.equal(lines, ['end', 'end'])
 })
 
 /** Container 100 has a shell and no nftables, and belongs to user 100000. Only the programs of Proxmox and LXC are played. */
