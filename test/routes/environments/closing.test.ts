@@ -210,7 +210,7 @@ test('rules that a restore has taken away are found missing and loaded again, wi
   assert.equal(triesOf('restored'), [])
   for (const failsLooks of [false, true]) {
     Object.assign(guestOf('restored'), { hasLostRules: true, failsLooks })
-    await stage.pass(minutes(failsLooks ? 7 : 2))
+    await stage.pass(minutes(2))
     assert.is(guestOf('restored').hasLostRules, false)
     assert.equal(settingsOf('restored').closed_ports, { 3000: 'login' })
   }
@@ -218,13 +218,23 @@ test('rules that a restore has taken away are found missing and loaded again, wi
   assert.is(told.filter(({ subject }) => subject.endsWith('of restored')).length, 1)
 })
 
-test('an environment that does not tell whether it is in use keeps running, with its warning', async () => {
+test('a container that deletes its rules continually gets no job every minute', async () => {
+  put('stubborn', serving('login'))
+  await finish('environment_create', 'stubborn', { file: 'stubborn' })
+  for (let minute = 0; minute < 10; minute++) {
+    guestOf('stubborn').hasLostRules = true
+    await stage.pass(minutes(1))
+  }
+  assert.is(triesOf('stubborn').length, 4)
+})
+
+test('an environment that does not tell whether it is in use keeps running at first, with its warning', async () => {
   await build('mute')
   Object.assign(guestOf('mute'), { lacksDns: true, nodeLacksNft: true, failsLooks: true })
   leaveOpen('mute', 'login')
   await stage.pass(minutes(40))
   assert.equal([triesOf('mute').length, statusOf('mute')], [3, 'running'])
-  assert.ok(warningOf('mute'))
+  assert.match(JSON.stringify(warningOf('mute')), 'shuts it down')
 })
 
 const buildServing = async (name: string): Promise<void> => {
@@ -244,7 +254,7 @@ test('rules that cannot be read are loaded again once, and a warning says why un
   await buildServing('edited')
   put('edited', serving('lan'))
   Object.assign(guestOf('blind'), { hasBrokenNft: true, hasLostRules: true })
-  guestOf('edited').hasBrokenNft = true
+  Object.assign(guestOf('edited'), { hasBrokenNft: true, hasLostRules: true })
   await stage.pass(minutes(8))
   assert.equal([triesOf('blind'), warningOf('blind')], [[], undefined])
   await stage.pass(minutes(22))
@@ -254,7 +264,7 @@ test('rules that cannot be read are loaded again once, and a warning says why un
     [1, false, 'running'],
   )
   assert.not.ok(told.some(({ subject }) => subject.endsWith('of blind')))
-  // A closing would follow the file, which nobody has applied, and so open the port further.
+  assert.is(guestOf('edited').hasLostRules, false)
   assert.equal(settingsOf('edited').closed_ports, { 3000: 'login' })
   assert.ok(warningOf('edited'))
   guestOf('blind').hasBrokenNft = false
@@ -262,8 +272,35 @@ test('rules that cannot be read are loaded again once, and a warning says why un
   assert.is(warningOf('blind'), undefined)
 })
 
+test('an edit that nobody has applied does not keep lost rules from coming back', async () => {
+  await buildServing('drafted')
+  put('drafted', serving('none'))
+  guestOf('drafted').hasLostRules = true
+  await stage.pass(minutes(2))
+  assert.equal(settingsOf('drafted').closed_ports, { 3000: 'login' })
+  assert.is(guestOf('drafted').hasLostRules, false)
+})
+
+test('ports that an apply has opened stay open, although a later step has failed', async () => {
+  await buildServing('halfway')
+  put('halfway', { ...serving('none'), on_start: [{ name: 'bad', run: 'exit 1' }] })
+  await during(approveCall(stage, 'environment_apply', { name: 'halfway' }))
+  const { id } = stage.environments.job({ name: 'halfway' })
+  assert.is((await during<Job>(stage.jobs.ended(id))).state, 'failed')
+  await stage.pass(minutes(2))
+  assert.equal([settingsOf('halfway').closed_ports, triesOf('halfway')], [{}, []])
+})
+
+test('ports that may well be closed are not called open, although their closing fails', async () => {
+  await buildServing('unsure')
+  Object.assign(guestOf('unsure'), { hasBrokenNft: true, nodeLacksNft: true, lacksDns: true })
+  await stage.pass(minutes(20), () => warningOf('unsure') !== undefined)
+  assert.match(JSON.stringify(warningOf('unsure')), /may be open around.*could not close it again/)
+})
+
 test('a reset does not take lost rules for the request to open the ports', async () => {
   await buildServing('flushed')
+  put('flushed', serving('none'))
   loseRules('flushed')
   await finish('environment_reset', 'flushed', { name: 'flushed', backUp: false })
   assert.not.ok(lastStepsOf('flushed').includes('Open the ports of services'))

@@ -14,12 +14,13 @@ const openPorts = guestRule((guest, { openEnvironments = [] }) => {
   if (!environment) return undefined
   const { name, ports, failure, whyUnread } = environment
   const [noun, them] = ports.length === 1 ? ['port', 'it'] : ['the ports', 'them']
-  if (whyUnread !== undefined && !failure)
+  if (whyUnread !== undefined)
     return {
       says: 'may be open around its login',
       words: {
         why: [
           `Jarvis cannot read whether ${noun} ${list(ports)} ${ports.length === 1 ? 'is' : 'are'} closed. ${withStop(whyUnread)}`,
+          ...(failure ? [`Jarvis could not close ${them} again. ${withStop(failure.text)}`] : []),
         ],
       },
       evidence: [],
@@ -28,7 +29,7 @@ const openPorts = guestRule((guest, { openEnvironments = [] }) => {
       detail: name,
     }
   const why = failure
-    ? `Jarvis could not close ${noun} ${list(ports)}, and will try again. ${withStop(failure.text)}`
+    ? `Jarvis could not close ${noun} ${list(ports)}, and will try again. ${withStop(failure.text)} If the tries fail for 3 hours while the environment runs, Jarvis shuts it down, or sooner if nobody uses it.`
     : `Jarvis has not closed ${noun} ${list(ports)} to the network.`
   return {
     says: 'can be reached around its login',

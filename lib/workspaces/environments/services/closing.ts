@@ -16,10 +16,14 @@ import { describePorts, hasClosedPorts, listOpenPorts } from './closed-ports.ts'
 export const CLOSING_JOB = 'environment-close-ports'
 /** An environment that runs is shut down after this many failures. */
 const TRIES_BEFORE_STOP = 3
+/** A stranger's connection to the open port counts as use too, so use delays the shutdown only this long, about 3 hours. */
+const TRIES_WHILE_IN_USE = 6
 /** The pause after a failure doubles from the first to the longest. */
 const [FIRST_PAUSE_MS, LONGEST_PAUSE_MS] = [minutes(5), hours(6)]
 /** Each refusal is written to the audit log, so a call is not repeated every minute. */
 const CALL_EVERY_MS = minutes(5)
+/** A container may delete its rules continually, so that pause also follows a success from this many jobs in an hour on. */
+const QUICK_JOBS = 3
 /** A visit through Jarvis shows as no connection in the container, so it counts as use for this long. */
 const VISIT_LASTS_MS = minutes(10)
 
@@ -41,7 +45,7 @@ export type ClosingOptions = {
   isRunning(environment: Environment): boolean
   /** A shutdown would end a terminal, an agent or a connection. Throws if the container does not tell. */
   isInUse(environment: Environment): Promise<boolean>
-  /** Reads the loaded rules, and records each port that they leave open. */
+  /** Reads the loaded rules, and empties the record unless they are those of Jarvis. */
   measure(environment: Environment): Promise<void>
   jobsOf(environment: Environment): readonly Job[]
 }
@@ -63,7 +67,15 @@ export type Closing = {
 /** A start or a stop offers another way to close, so the tries begin anew. */
 export const createClosing = (options: ClosingOptions): Closing => {
   const { clock, log, list, canClose, isRunning, isInUse, measure, jobsOf } = options
-  const calledAt = new Map<string, number>()
+  /** `lastJob` is the id of the newest job before the call. */
+  const calls = new Map<string, { at: number; lastJob: number | undefined }>()
+
+  const isTooSoon = (key: string, jobs: readonly Job[]): boolean => {
+    const call = calls.get(key)
+    if (!call || clock.monotonic() - call.at >= CALL_EVERY_MS) return false
+    const hasSucceeded = jobs[0]?.state === 'done' && jobs[0].id !== call.lastJob
+    return !hasSucceeded || isWithin(jobs[QUICK_JOBS - 1]?.endedAt ?? 0, hours(1), clock.now())
+  }
 
   const listPresentTries = (environment: Environment): Job[] => {
     const tries = listFailedTries(environment, jobsOf(environment))
@@ -79,13 +91,15 @@ export const createClosing = (options: ClosingOptions): Closing => {
   }
 
   const follow = async (environment: Environment, actions: ClosingActions): Promise<void> => {
-    const { name, usedAt = 0 } = environment
+    const { name, usedAt = 0, whyPortsUnread } = environment
     const tries = listPresentTries(environment)
     if (!isPausing(tries)) return void (await actions.close(name))
     if (!isRunning(environment) || tries.length < TRIES_BEFORE_STOP) return
-    if (isWithin(usedAt, VISIT_LASTS_MS, clock.now())) return
-    if (!(await isInUse(environment)) && (await actions.shutDown(name)))
-      actions.tell(describeShutdown(environment, tries[0]!), name)
+    // Ports whose rules cannot be read may well be closed.
+    if (whyPortsUnread !== undefined) return
+    const isVisited = isWithin(usedAt, VISIT_LASTS_MS, clock.now())
+    if (tries.length < TRIES_WHILE_IN_USE && (isVisited || (await isInUse(environment)))) return
+    if (await actions.shutDown(name)) actions.tell(describeShutdown(environment, tries[0]!), name)
   }
 
   const measureAll = (): Promise<unknown> => {
@@ -103,15 +117,15 @@ export const createClosing = (options: ClosingOptions): Closing => {
       for (const environment of list()) {
         const { id, name, settings } = environment
         const key = `${id} ${isRunning(environment)}`
-        const since = clock.monotonic() - (calledAt.get(key) ?? -Infinity)
-        if (listOpenPorts(settings).length === 0 || since < CALL_EVERY_MS) continue
+        if (listOpenPorts(settings).length === 0 || isTooSoon(key, jobsOf(environment))) continue
+        const call = { at: clock.monotonic(), lastJob: jobsOf(environment)[0]?.id }
         try {
           if (!canClose(environment) || !(await actions.mayClose(name))) continue
-          calledAt.delete(`${id} ${!isRunning(environment)}`)
-          calledAt.set(key, clock.monotonic())
+          calls.delete(`${id} ${!isRunning(environment)}`)
+          calls.set(key, call)
           await follow(environment, actions)
         } catch (thrown) {
-          calledAt.set(key, clock.monotonic())
+          calls.set(key, call)
           const reason = errorText(toAppError(thrown))
           log.warn('environments: cannot close ports', { name, reason })
         }
