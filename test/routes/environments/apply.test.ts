@@ -248,7 +248,7 @@ test('ports open when their last login goes, also in an apply that fails later',
     return listPortSteps(await finish('environment_apply', { name: 'opened' }))
   }
   assert.equal(await apply({ ...serving('none'), on_start: [script('bad', 'exit 3')] }), [OPEN])
-  assert.ok(await findWarning('opened'))
+  assert.is(t.stage.environments.named('opened').settings.services[0].expose, 'none')
   assert.equal(await apply(serving('login')), [CLOSE])
   assert.equal(await apply({}), [OPEN])
   assert.equal(await apply({ description: 'Changed' }), [])
