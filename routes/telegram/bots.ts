@@ -84,14 +84,9 @@ export const createBots = (getApp: () => AppContext): Bots => {
     const { alerts, auth } = getApp()
     for (const person of alerts.pairings.of(channel).people) {
       const account = auth.accounts.find(person.account)
-      if (account?.id !== person.accountId) {
-        unpair(channel, person.account)
-        continue
-      }
-      person.passwordAt ??= account.passwordAt
-      if (person.passwordAt !== account.passwordAt || auth.unconfirmed.passwordOf(account.id))
+      if (account?.id !== person.accountId) unpair(channel, person.account)
+      else if (person.passwordAt !== account.passwordAt || auth.unconfirmed.passwordOf(account.id))
         void endForNewPassword(channel, account.name)
-      alerts.pairings.save(channel)
     }
   }
 

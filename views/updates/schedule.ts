@@ -143,16 +143,9 @@ export const scheduleJson = ({
   last,
 }: ScheduleState) => {
   if (!schedule) return null
-  const {
-    coversZfs: _zfs,
-    coversCompose: _compose,
-    coversOthers: _others,
-    probationHours = 24,
-    ...bounds
-  } = schedule
+  const { coversZfs: _zfs, coversCompose: _compose, coversOthers: _others, ...bounds } = schedule
   return {
     ...bounds,
-    probationHours,
     applications: schedule.applications ?? false,
     tag: schedule.tag ?? null,
     approvedAt: iso(schedule.approvedAt),

@@ -63,11 +63,8 @@ export const wordsIn = (question: string): string =>
 export const findIncidentStep = (steps: readonly ChatStep[]): ChatStep | undefined =>
   steps.find((step) => extrasOf(step).incident)
 
-/** Stored as a JSON object. Earlier releases have also stored the bare list of offers. */
-export const extrasOf = ({ kind, args }: Pick<ChatStep, 'kind' | 'args'>): Extras => {
-  const stored = kind === 'say' && args ? (JSON.parse(args) as string[] | Extras) : []
-  return Array.isArray(stored) ? { offers: stored } : stored
-}
+export const extrasOf = ({ kind, args }: Pick<ChatStep, 'kind' | 'args'>): Extras =>
+  kind === 'say' && args ? JSON.parse(args) : { offers: [] }
 
 export const offersOf = (step: Pick<ChatStep, 'kind' | 'args'>): string[] => [
   ...(extrasOf(step).offers ?? []),

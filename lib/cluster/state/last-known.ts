@@ -124,8 +124,6 @@ export const rememberTask = (memory: LastKnown, upid: Upid, stage: 'running' | '
 
 type StoredState = Pick<LastKnown, 'staleSince' | 'quorate'> & {
   nodes: [string, KnownReach][]
-  /** Only in data of earlier releases; see `GUEST_PARTS`. */
-  guests?: StoredGuests
   storages: [string, { available: boolean; filling: boolean }][]
 }
 type StoredGuests = [Vmid, KnownGuest][]
@@ -140,9 +138,7 @@ export const loadLastKnown = (db: Db, site?: SiteId): LastKnown => {
   memory.tasksUntil = readMark<LastKnown['tasksUntil']>(db, refIn(site, 'tasks'))
   const known = readMark<StoredState>(db, refIn(site, 'known'))
   if (!known) return memory
-  const guests =
-    known.guests ??
-    GUEST_PARTS.flatMap((name) => readMark<StoredGuests>(db, refIn(site, name)) ?? [])
+  const guests = GUEST_PARTS.flatMap((name) => readMark<StoredGuests>(db, refIn(site, name)) ?? [])
   return {
     ...memory,
     isInitialised: true,

@@ -7,8 +7,8 @@ export type PairedPerson = {
   account: string
   /** It tells the account from a later one of the same name. */
   accountId: number
-  /** The pairing lasts as long as this password. Pairings of 0.6.0 get it at the next start. */
-  passwordAt?: number | undefined
+  /** The pairing lasts as long as this password. */
+  passwordAt: number
 }
 
 /** `plan` is a digest of what was planned when the button was made. */

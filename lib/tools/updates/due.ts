@@ -10,7 +10,6 @@ import { foreignOf } from '../../jobs/steps/zfs-losses.ts'
 import { flagsOf, kindIn, labelFor } from '../../jobs/updates/guest-input.ts'
 import type { UpdateKind } from '../../jobs/updates/looks.ts'
 import { describePackage } from '../../jobs/updates/packages.ts'
-import { USUAL_HOURS } from '../../jobs/updates/probation/store.ts'
 import { hasTag } from '../../jobs/updates/schedule/bounds.ts'
 import { listsDue, refreshLists } from '../../jobs/updates/schedule/look.ts'
 import { progressOf } from '../../jobs/updates/schedule/progress.ts'
@@ -114,7 +113,7 @@ export const guestUpdateDue = defineActionTool({
       throw refuse(
         `${guest.label} cannot be rolled back completely: its backup leaves out ${way.leftOut.join(', ')}.`,
       )
-    const { coversZfs, probationHours = USUAL_HOURS } = run.bounds
+    const { coversZfs, probationHours } = run.bounds
     if (!coversZfs && foreignOf(way.zfs, Object.keys(guest.mark.snapshots)).length > 0)
       throw refuse(
         `Another tool takes ZFS snapshots of ${guest.label}, and a rollback would have to delete the newest. Save and approve the schedule again to allow that.`,

@@ -108,7 +108,7 @@ const planOf = async (
       ...warnOfOwnGuest(context),
       ...warnings,
     ],
-    stays: `Your backups, and the snapshots that you or other tools took before an update. ${describeProbation(bounds.probationHours ?? USUAL_HOURS)}`,
+    stays: `Your backups, and the snapshots that you or other tools took before an update. ${describeProbation(bounds.probationHours)}`,
     checked: [
       now < last.until
         ? 'The window is open, so the first run begins at once'

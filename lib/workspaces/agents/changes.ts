@@ -20,7 +20,7 @@ export type RepositoryState = {
   committedTree: string
   at: number
   branch: string
-  /** Only the base of a run has them, and not if an earlier release has recorded it. */
+  /** Only the base of a run has them. */
   starts?: RunStart[]
 }
 
@@ -90,15 +90,9 @@ const mayDrop = ({ base, last }: CommitRange): string => {
   [ "$(git rev-list --count ${range})" = "$(git rev-list --count --max-age=${base.at} ${range} --not --remotes)" ]`
 }
 
-/** Earlier releases have recorded whole seconds. Without any time, every file may be older than the run. */
+/** Without a recorded start, every file may be older than the run. */
 export const startsOf = ({ base }: CommitRange): RunStart[] =>
-  base?.starts ?? [
-    {
-      tree: base?.tree ?? '$from',
-      at: base?.at ? base.at + 1 : Number.MAX_SAFE_INTEGER,
-      unseen: [],
-    },
-  ]
+  base?.starts ?? [{ tree: base?.tree ?? '$from', at: Number.MAX_SAFE_INTEGER, unseen: [] }]
 
 /**
  * The commit under this name has the files as the run left them. Its first parent has them as the run found

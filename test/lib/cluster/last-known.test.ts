@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -30,20 +29,5 @@ known('one of 800 guests that stops writes less than a tenth of them', async () 
   assert.equal(loadLastKnown(db).guests, memory.guests)
   db.close()
 })
-
-for (const release of ['ab1728d', '83a7847'])
-  known(`the guests that ${release} knew are kept`, async () => {
-    const dump = readFileSync(
-      new URL(`../../releases/${release}/jarvis.sql`, import.meta.url),
-      'utf8',
-    )
-    const db = await openTestDb()
-    db.exec(/^replace into cluster_marks values \('known'.*$/m.exec(dump)![0])
-    const memory = loadLastKnown(db)
-    assert.ok(memory.guests.size > 0)
-    createLastKnownWriter(db, undefined)(memory)
-    assert.equal(loadLastKnown(db).guests, memory.guests)
-    db.close()
-  })
 
 known.run()

@@ -1,4 +1,5 @@
 /** Buttons and chat in Telegram, through the whole server and against a Bot API server that others wrote. */
+import { readFileSync } from 'node:fs'
 import * as assert from 'uvu/assert'
 import { FILE_PASSWORD, writeFile } from '../../../lab/world/files.ts'
 import { TOOLS_IN_TELEGRAM } from '../../../lib/assistant/chat/in-telegram.ts'
@@ -423,6 +424,9 @@ for (const [where, change] of Object.entries(newPasswords))
 test('a pairing of an earlier release stays', async () => {
   const { stage, channel } = await openPaired(open)
   stage.db.run(`update alert_settings set value = json_remove(value, '$.people[0].passwordAt')`)
+  stage.db.exec(
+    readFileSync(new URL('../../../migrations/0080_required_fields.sql', import.meta.url), 'utf8'),
+  )
   await stage.restart()
   stage.website().context.bots.start()
   await stage.pass(seconds(5))

@@ -3,7 +3,6 @@ import { capitalised, count } from '../../../base/format.ts'
 import { harmless } from '../../../base/sanitize.ts'
 import type { GuestState } from '../../../cluster/state/types.ts'
 import type { UpdateKind } from '../looks.ts'
-import { USUAL_HOURS } from '../probation/store.ts'
 import type { Bounds } from './store.ts'
 
 export const kindsOf = ({ packages, images, applications }: Bounds): UpdateKind[] => [
@@ -53,6 +52,6 @@ export const sentencesOf = (bounds: Bounds): string[] => {
     bounds.reboot
       ? 'A guest is rebooted if its update needs that.'
       : 'No guest is rebooted for its update.',
-    `The probation lasts ${count(bounds.probationHours ?? USUAL_HOURS, 'hour')}.`,
+    `The probation lasts ${count(bounds.probationHours, 'hour')}.`,
   ]
 }

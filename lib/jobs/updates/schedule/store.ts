@@ -14,8 +14,7 @@ export type Bounds = Times & {
   applications?: boolean | undefined
   waitDays: number
   reboot: boolean
-  /** Schedules of earlier releases have the usual one. */
-  probationHours?: number | undefined
+  probationHours: number
   /** Its card has named the ZFS snapshots that a rollback deletes. Those of earlier releases did not. */
   coversZfs?: boolean
   /** Likewise for the migrations and restarts that come with an image. */

@@ -112,6 +112,7 @@ test('a schedule of an earlier release leaves out a guest with foreign snapshots
     images: false,
     waitDays: 0,
     reboot: false,
+    probationHours: 24,
   }
   schedules.set(undefined, { ...args, approvedBy: 'owner', approvedAt: s.scene.clock.now() })
   assert.ok(await s.scene.pass(hours(4), () => schedules.runOf(undefined)?.report !== undefined))
