@@ -242,11 +242,10 @@ export const createJobStore = (db: Db) => {
         lapsed,
         id,
       ]),
-    /** Of the open jobs. Those of earlier releases have only the times of their steps. */
+    /** Of the open jobs. */
     lastSeen: () =>
       db.all<{ id: number; seenAt: number }>(
-        `select id, coalesce(seen_at, (select max(started_at) from job_steps where job = jobs.id),
-           started_at) as seenAt from jobs where ended_at is null`,
+        'select id, coalesce(seen_at, started_at) as seenAt from jobs where ended_at is null',
       ),
     /** Marks the step as running, before it has any effect. */
     startStep: (job: number, name: string, now: number) =>

@@ -14,8 +14,20 @@ import { recorded } from './upgraded.ts'
 const { test, open } = jobSuite('stored jobs')
 const stored = JSON.parse(recorded('9eb92bd8', 'open-jobs.json'))
 
-/** The rows join a database of today, so they get this migration by themselves. */
-const TO_TRIALS = readMigrations(join(ROOT, 'migrations')).find(({ version }) => version === 77).sql
+const OF_JOBS = readMigrations(join(ROOT, 'migrations')).filter(({ version }) =>
+  [77, 81].includes(version),
+)
+
+/** The rows join a database of today, so they get the migrations of jobs by themselves. */
+const insert = async (data: string, rows: string[]): Promise<void> => {
+  const db = await openDb(join(data, 'jarvis.db'))
+  db.exec(rows.join(';'))
+  for (const { sql, step } of OF_JOBS) {
+    db.exec(sql)
+    step?.(db)
+  }
+  db.close()
+}
 
 const UNPROVEN = 'An earlier version of Jarvis began this job'
 const ENDINGS = {
@@ -32,13 +44,24 @@ const ENDINGS = {
 for (const [name, ending] of Object.entries(ENDINGS))
   test(name, async () => {
     const s = await open()
-    await s.away(0, async () => {
-      const db = await openDb(join(s.scene.machine.data, 'jarvis.db'))
-      db.exec([...stored[name], TO_TRIALS].join(';'))
-      db.close()
-    })
+    await s.away(0, () => insert(s.scene.machine.data, stored[name]))
     assert.match((await s.ended(1)).text, new RegExp(ending))
     assert.equal(s.tasksOn(302), [])
+  })
+
+for (const isApk of [true, false])
+  test(`an update that has no step for restarts advises one only after apk (${isApk})`, async () => {
+    const s = await open()
+    await s.away(0, () =>
+      insert(s.scene.machine.data, [
+        ...stored['guest_update: Install'],
+        `update jobs set input = json_set(input, '$.guests[0].isApk', json('${isApk}'))`,
+        "update job_steps set state = 'done' where name = 'Install 302'",
+      ]),
+    )
+    const { text } = await s.ended(1)
+    assert.match(text, '302 wiki is updated: 3 packages.')
+    assert.is(text.endsWith(' apk restarts no services: restart them, or the guest.'), isApk, text)
   })
 
 const UPDATES = JSON.parse(recorded('169498de', 'open-jobs.json'))
@@ -51,9 +74,7 @@ for (const [name, { rows, snapshot, data }] of Object.entries(UPDATES))
       await s.asRoot('POST', '/nodes/pve/lxc/302/snapshot', { snapname: snapshot })
       s.world.guest(302).data = data
       if (isBad) insideOf(s.world.guest(302)).units[0].state = 'failed'
-      const db = await openDb(join(s.scene.machine.data, 'jarvis.db'))
-      db.exec([...rows, TO_TRIALS].join(';'))
-      db.close()
+      await insert(s.scene.machine.data, rows)
     })
     const { text, left } = await s.ended(1)
     if (isBad) {

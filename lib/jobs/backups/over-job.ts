@@ -17,7 +17,6 @@ import {
   awaitIdle,
   changedKeys,
   eventsSince,
-  type GuestMark,
   readTasks,
   seeGuest,
 } from '../steps/guest-mark.ts'
@@ -36,24 +35,21 @@ import type { RestorePlan } from './plan.ts'
 import { SAVED_STATE_MS } from './retention.ts'
 import type { JobServices } from './services.ts'
 
-export type OverInput = InSite & {
-  label: string
-  original: GuestRef
-  /** The guest as it was approved. It, `coversZfs`, `saveRoom` and `leftOut` are absent in jobs of earlier releases. */
-  mark?: GuestMark
-  coversZfs?: boolean
-  /** For the copy that proves the archive, if there is room for one, and for the restore itself. */
-  trial: RestorePlan | undefined
-  plan: RestorePlan
-  /** The storage for the backup of the present state. Undefined for an empty VM, which has none. */
-  saveTo: string | undefined
-  saveRoom?: Room[]
-  /** The files that the card names as lost. */
-  leftOut?: string[]
-  wasRunning: boolean
-  /** The Docker containers that ran before. Jobs of earlier releases lack them. */
-  containers?: string[]
-}
+export type OverInput = InSite &
+  Omit<ApprovedGuest, 'ref'> & {
+    original: GuestRef
+    /** For the copy that proves the archive, if there is room for one, and for the restore itself. */
+    trial: RestorePlan | undefined
+    plan: RestorePlan
+    /** The storage for the backup of the present state. Undefined for an empty VM, which has none. */
+    saveTo: string | undefined
+    saveRoom: Room[]
+    /** The files that the card names as lost. */
+    leftOut: string[]
+    wasRunning: boolean
+    /** The Docker containers that ran before. */
+    containers: string[]
+  }
 
 const SHUT_DOWN = 'Shut down the guest'
 const SAVE = 'Save the present state'
@@ -100,7 +96,7 @@ const requireWorking = async (
 
 const stepsOf = (services: JobServices, input: OverInput): JobStep<OverInput>[] => {
   const { label, original, mark, trial, plan, saveTo, wasRunning } = input
-  const { room = [] } = plan
+  const { room } = plan
   const guest = guestOf(input)
   const begin = ({ job }: Step): JobSite => {
     services.work.begin(job, input.site, original.vmid)
@@ -110,7 +106,7 @@ const stepsOf = (services: JobServices, input: OverInput): JobStep<OverInput>[] 
     guest,
     notSince: { mark, events: ['started', 'stopped'] },
     wayBack: { backups: [plan.backup.volid] },
-    room: [...room, ...(input.saveRoom ?? [])],
+    room: [...room, ...input.saveRoom],
   }
   /** If it has run since the approval, its saved state may be out of date, or somebody uses it. */
   const stillOff = (step: Step): Claim => ({

@@ -33,9 +33,8 @@ export type RestorePlan = {
    */
   binds: GuestSettings
   memoryMiB: number
-  /** This and what follows are absent in jobs of earlier releases. */
-  room?: Room[]
-  /** The archive has Protection on. */
+  room: Room[]
+  /** The archive has Protection on. It and `hasLease` are absent if they were never read. */
   isProtected?: boolean
   /** A copy with its MAC addresses would release the IP addresses of the original. */
   hasLease?: boolean

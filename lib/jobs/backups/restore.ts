@@ -54,7 +54,7 @@ export const restoreNew = async (
   { vmid, description, unique }: { vmid: Vmid; description: string; unique: boolean },
 ): Promise<void> => {
   if (plan.asRoot) await ensurePool(site, plan)
-  const { node, kind, asRoot, room = [] } = plan
+  const { node, kind, asRoot, room } = plan
   const own = { vmid, pool: RESTORE_POOL, onboot: 0, protection: 0, description, unique }
   const task = {
     node,

@@ -43,8 +43,8 @@ export type SavingInput = InSite & {
 }
 
 export type RollbackInput = SavingInput & {
-  /** The Docker containers that ran before. Jobs of earlier releases lack them. */
-  containers?: string[]
+  /** The Docker containers that ran before. */
+  containers: string[]
   /** The snapshots of later updates that are in the way on ZFS. */
   ofLaterUpdates?: string[]
 }

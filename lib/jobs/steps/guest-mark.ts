@@ -89,9 +89,8 @@ export const hashesOf = (settings: GuestSettings): GuestMark['settings'] =>
 /** The keys of the settings that have changed. `meta` counts only if one uid has replaced another. */
 export const changedKeys = (before: GuestMark, now: GuestMark): string[] => {
   const isOtherGuest = before.uid !== undefined && now.uid !== undefined && before.uid !== now.uid
-  // The marks of earlier releases have a hash of the whole `meta`.
   const keys = Object.keys({ ...before.settings, ...now.settings }).filter(
-    (key) => key !== 'meta' && before.settings[key] !== now.settings[key],
+    (key) => before.settings[key] !== now.settings[key],
   )
   return isOtherGuest ? [...keys, 'meta'] : keys
 }

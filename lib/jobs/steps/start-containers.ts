@@ -76,7 +76,7 @@ export const startContainers = async (
   site: JobSite,
   signal: AbortSignal,
   ref: GuestRef,
-  names: readonly string[] = [],
+  names: readonly string[],
 ): Promise<Started> => {
   if (names.length === 0) return { text: '', isDown: false }
   for (let starts = 0; ; starts++) {

@@ -60,7 +60,7 @@ export const claimOf = (guest: ApprovedGuest, way: WayBack, room: readonly Room[
   const notSince = { mark: guest.mark, events: ['stopped'] } as const
   if ('snapshot' in way)
     return { guest, notSince, wayBack: { snapshot: way.snapshot, backups: [] }, room }
-  const { backup, room: forRestore = [] } = way.restore
+  const { backup, room: forRestore } = way.restore
   return { guest, notSince, wayBack: { backups: [backup.volid] }, room: forRestore }
 }
 

@@ -10,20 +10,23 @@ export const rewriteJson = (
   sign: string,
   change: (object: StoredFields) => void,
 ): void => {
-  const key = db.first<{ name: string }>('select name from pragma_table_info(?) where pk', [
-    table,
-  ])!.name
-  const rows = db.all<{ id: number | string; json: string }>(
-    `select ${key} as id, ${column} as json from ${table} where instr(${column}, ?) and json_valid(${column})`,
+  const keys = db
+    .all<{ name: string }>('select name from pragma_table_info(?) where pk', [table])
+    .map(({ name }) => name)
+  const rows = db.all<Record<string, number | string>>(
+    `select ${keys}, ${column} as json from ${table} where instr(${column}, ?) and json_valid(${column})`,
     [sign],
   )
   const visit = (_key: string, value: unknown): unknown => {
     if (typeof value === 'object' && value !== null) change(value as StoredFields)
     return value
   }
-  for (const { id, json } of rows) {
-    const changed = JSON.stringify(JSON.parse(json, visit))
+  for (const { json, ...row } of rows) {
+    const changed = JSON.stringify(JSON.parse(`${json}`, visit))
     if (changed !== json)
-      db.run(`update ${table} set ${column} = ? where ${key} = ?`, [changed, id])
+      db.run(`update ${table} set ${column} = ? where (${keys}) = (${keys.map(() => '?')})`, [
+        changed,
+        ...keys.map((key) => row[key]),
+      ])
   }
 }

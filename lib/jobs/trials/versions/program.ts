@@ -23,8 +23,8 @@ export type FormerProgram = {
   since: number
   /** An updater that has died has left the data in these paths. */
   parked: string[]
-  /** The application has written these files among its code, so they stay. Jobs of earlier releases lack them. */
-  own?: string[]
+  /** The application has written these files among its code, so they stay. */
+  own: string[]
   held: HeldVersion[]
   backup: ProgramBackup | undefined
 }
@@ -79,7 +79,7 @@ export const planProgram = async (request: TrialRequest): Promise<FormerProgram 
 }
 
 export const describeProgram = (
-  { backup, parked, own = [] }: FormerProgram,
+  { backup, parked, own }: FormerProgram,
   timeZone: string,
 ): string => {
   const source = backup ? `the backup of ${dateTime(backup.at, timeZone)}` : 'its kept copy'

@@ -48,14 +48,13 @@ test.before.each(async (t) => {
 })
 test.after.each((t) => t.jarvis.close())
 
-test('a first uid is no change, also for the mark of an earlier release, but another is', async (t) => {
+test('a first uid is no change, but another is', async (t) => {
   const before = await seeGuest(t.site, t.ref)
   await t.backUp()
   const after = await seeGuest(t.site, t.ref)
   assert.equal([before.mark.uid, after.mark.uid], [undefined, t.vm.identity.uid])
   assert.is(fingerprintOf(after), fingerprintOf(before))
-  const stored = { ...before.mark, settings: { ...before.mark.settings, meta: '0123456789abcdef' } }
-  assert.equal(changedKeys(stored, after.mark), [])
+  assert.equal(changedKeys(before.mark, after.mark), [])
   t.vm.identity = OTHER
   assert.equal(changedKeys(after.mark, (await seeGuest(t.site, t.ref)).mark), ['meta'])
 })
