@@ -91,7 +91,7 @@ export const listDifferences = ({ sites }: Pick<AppContext, 'sites'>, a: Approva
 export const isForSeveral = ({ args }: Pick<Approval, 'args'>): boolean =>
   Array.isArray(args.vmids) && args.vmids.length > 1
 
-/** Requests of earlier releases have no reason, and viewers see none for a command. */
+/** A request may lack its reason, and viewers see none for a command. */
 const whyAsked = ({ plan, tier }: Approval): string => {
   if (typeof plan.whyAsked === 'string') return shown(plan.whyAsked)
   return tier === 'RED'

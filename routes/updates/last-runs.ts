@@ -28,7 +28,7 @@ const withoutResult = (job: Job, steps: readonly StepRow[]): LastRun | undefined
     job.kind !== 'update-rehearsal' &&
     !(job.kind === 'node-update' && isVerified) &&
     begun.some(({ name }) => name.startsWith('Install '))
-  // Jobs of earlier releases have no `left`, and never asked for attention.
+  // Without `left`, nobody has looked at what the job left, so its lack of attention proves nothing.
   const isSettled = job.left !== undefined && !job.needsAttention
   return { ...run, outcome: mayHaveInstalled ? 'interrupted' : 'unfinished', isSettled }
 }

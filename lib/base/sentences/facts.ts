@@ -51,7 +51,7 @@ export type LoggedAction = {
 /** What a job has done to one object. */
 export type JobResult = {
   subject: string
-  /** What an update was about: `zigbee2mqtt` with its versions, or `3 packages`. Earlier releases did not store it. */
+  /** What an update was about: `zigbee2mqtt` with its versions, or `3 packages`. */
   update?: { what: string; from?: string | undefined; to?: string | undefined } | undefined
   /** Why an update was rolled back, as a clause. */
   fault?: string | undefined

@@ -28,7 +28,7 @@ export type RunbookInput = Pick<Tries, 'flaw' | 'faultyVersion'> & {
   title: string
   /** The text of its button, if that differs from the title. */
   action?: string | undefined
-  /** What it does, for sentences. Earlier releases did not store it. */
+  /** What it does, for sentences. Without it, they quote the name of the job. */
   phrase?: Phrase | undefined
   /** The fault that it sets out to end, and the same as a clause for the recovery. */
   fault?: OutageFault | undefined

@@ -14,7 +14,7 @@ import { bridgesIn, type GuestSettings, hostKeysIn, whyRoot } from '../steps/set
 import type { JobSite } from '../steps/types.ts'
 import { blameBackup } from './blame.ts'
 
-/** `at` in ms; `size` in bytes, compressed unless it is on a backup server. `node` sees it; jobs of earlier releases lack it. */
+/** `at` in ms; `size` in bytes, compressed unless it is on a backup server. `node` sees it, if that is known. */
 export type Backup = { volid: string; at: number; size: number; node?: string }
 
 export type RestorePlan = {

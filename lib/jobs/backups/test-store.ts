@@ -15,7 +15,7 @@ export type TestPlan = Approved & {
   storage?: string | undefined
   /** Names of checks that cannot pass without a network. */
   skip: string[]
-  /** The last window that Jarvis has seen, and why it tested nothing. Earlier releases stored none. */
+  /** The last window that Jarvis has seen, and why it tested nothing. Without one, no window counts as missed. */
   lastRun?: { from: number; whySkipped?: string | undefined }
 }
 

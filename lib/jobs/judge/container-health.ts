@@ -65,8 +65,8 @@ export type ContainerHealthFault = {
 const SETTLES_MS = minutes(1)
 
 /**
- * The function that it returns judges one look, at a time in ms. `before` lacks the containers of a
- * job from an earlier release; their restarts then count from the first look.
+ * The function that it returns judges one look, at a time in ms. The restarts of a container that
+ * `before` lacks count from the first look.
  */
 export const watchContainers = (
   names: readonly string[],

@@ -13,7 +13,7 @@ import { describeSymptom, type Fault, type FaultKind } from './faults.ts'
 import { FIRST_RANDOM_PORT, type Health, leaveOut } from './health.ts'
 import { relatedChecks } from './related-checks.ts'
 
-/** Jobs store their goal. Those of 0.5.0 lack its optional fields. */
+/** Jobs store their goal. Only `planGoal` knows its optional fields. */
 export type Goal = {
   /** These services must run. `ports` is set for a service without a check. */
   services: (ServiceOwner & { ports?: readonly number[] | undefined })[]

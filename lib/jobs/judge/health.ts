@@ -21,7 +21,7 @@ export type Health = {
   units: string[]
   containers: string[]
   ports: number[]
-  /** Those containers in detail. Jobs of earlier releases lack it, and what follows. */
+  /** Those containers in detail. It and what follows are absent if they were not read. */
   inspected?: InspectedContainer[]
   /** Passing checks of others: those on which it depends, and those that depend on it. */
   needs?: string[]

@@ -20,12 +20,12 @@ export type GuestMark = {
   tasks: Upid[]
 }
 
-/** `mark` is absent in the jobs of earlier releases. */
+/** Without `mark`, the approved state was never recorded, so `guard` refuses. */
 export type ApprovedGuest = {
   label: string
   ref: GuestRef
   mark?: GuestMark | undefined
-  /** Its card has named the ZFS snapshots that Proxmox does not list. Those of earlier releases did not. */
+  /** Its card has named the ZFS snapshots that Proxmox does not list. Absent means that nobody has approved their loss. */
   coversZfs?: boolean | undefined
 }
 

@@ -11,7 +11,7 @@ export type KeptPackage = Package & {
   removes?: string[]
 }
 
-/** A machine is up to date only if both are empty. apk tells neither, nor did earlier releases. */
+/** A machine is up to date only if both are empty. Absent means unknown, as with apk. */
 export type UpdateLeftovers = { kept?: KeptPackage[]; broken?: BrokenRepository[] }
 
 const KEPT_LINE = new RegExp(`^kept ${NAME} (${OF_APT.join('|')})((?: [\\w.+:-]{1,200})*)$`, 'gm')

@@ -28,6 +28,7 @@ export type Versions = Omit<WayOfReturn, 'losses'> & {
   apt: FormerPackages | undefined
   program?: FormerProgram | undefined
   compose: string[] | undefined
+  /** Absent beside `compose` if the newer images were never recorded, so that an undo fails. */
   composeUndo: string[] | undefined
   undoWarnings?: string[] | undefined
   updates: Package[]

@@ -31,7 +31,7 @@ import type { LeftImage, PendingImage } from './types.ts'
 /** `name`: of the run. */
 type Pull = { name: string; images: PendingImage[]; args: string[] }
 
-/** `recreate`: the arguments of that run. Jobs of earlier releases lack `expected`, `members` and `can go back`. */
+/** `recreate`: the arguments of that run. Without `can go back`, only a rollback undoes it. */
 type Fields = {
   pull: Pull
   packages: PendingImage[]

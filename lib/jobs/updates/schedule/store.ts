@@ -15,7 +15,7 @@ export type Bounds = Times & {
   waitDays: number
   reboot: boolean
   probationHours: number
-  /** Its card has named the ZFS snapshots that a rollback deletes. Those of earlier releases did not. */
+  /** Its card has named the ZFS snapshots that a rollback deletes. Absent means that nobody has approved that. */
   coversZfs?: boolean
   /** Likewise for the migrations and restarts that come with an image. */
   coversCompose?: boolean
