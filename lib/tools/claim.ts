@@ -4,7 +4,7 @@ import type { Decision } from '../safety/policy.ts'
 import type { Action, ActionStore } from './action-store.ts'
 import type { GrantedApproval } from './approval-flow.ts'
 import type { ActionTool, PreparedAction } from './define-tool.ts'
-import type { ActionEnding } from './outcome.ts'
+import { type ActionEnding, isKnown } from './outcome.ts'
 import { isLimited, limitedAs, targetsIn } from './policy-input.ts'
 import { requireNoRunningAction } from './preconditions.ts'
 import type { ToolExecutorOptions, ToolRequest } from './types.ts'
@@ -19,13 +19,15 @@ type Claim = {
   verdict: Decision
 }
 
-type ClaimsOptions = Pick<ToolExecutorOptions, 'db' | 'clock' | 'safety'> & { actions: ActionStore }
+type ClaimsOptions = Pick<ToolExecutorOptions, 'db' | 'clock' | 'log' | 'safety'> & {
+  actions: ActionStore
+}
 
 /** `claim` throws `conflict` if the target is taken or the approval used, `halted` if nothing can be stored. */
-export const createClaims = ({ db, clock, safety, actions }: ClaimsOptions) => {
+export const createClaims = ({ db, clock, log, safety, actions }: ClaimsOptions) => {
   const { limits } = safety
   /** By action id: the running actions of machines whose failure would count against their limits. */
-  const limitIds = new Map<number, number>()
+  const counted = new Map<number, { limitId: number; prepared: PreparedAction }>()
 
   /** Writes the action and its audit entry before anything runs. If that fails, nothing runs. */
   const claim = (tool: ActionTool, claimed: Claim): Action => {
@@ -72,13 +74,18 @@ export const createClaims = ({ db, clock, safety, actions }: ClaimsOptions) => {
     const caller = limitedAs(request.caller)
     const limitId = limits.started({ caller, tool, tier, targets })
     // An action that interrupts nothing, such as a start, does no harm when it fails.
-    if (!prepared.interruptsNothing) limitIds.set(id, limitId)
+    if (!prepared.interruptsNothing) counted.set(id, { limitId, prepared })
   }
 
   const onEnd = (action: number, { state, hasKnownCause }: ActionEnding): void => {
-    const limitId = limitIds.get(action)
-    limitIds.delete(action)
-    if (limitId !== undefined && state === 'failed' && !hasKnownCause) limits.failed(limitId)
+    const { limitId, prepared } = counted.get(action) ?? {}
+    counted.delete(action)
+    if (limitId === undefined) return
+    if (state === 'failed' && !hasKnownCause) limits.failed(limitId)
+    prepared
+      ?.awaitWork?.()
+      .then((work) => work?.result === 'failed' && !isKnown(work.text) && limits.failed(limitId))
+      .catch((error) => log.warn('tools: a failure was not counted', { reason: messageOf(error) }))
   }
 
   return { claim, onEnd }

@@ -251,6 +251,8 @@ export type PreparedAction = {
    */
   read?(signals: Signals): Promise<ReadResult>
   run(signals: Signals): Promise<Write>
+  /** Resolves with the outcome of work that goes on after the action, and whose failure counts as that of the action. */
+  awaitWork?(): Promise<WriteOutcome | undefined>
   /**
    * For actions without a Proxmox task: waits for one that started before the server restarted. After
    * `ok`, `readBack` alone decides, so leave it out if that can hold before the action.

@@ -105,7 +105,7 @@ export const describeFailedStart = (
   return { state: 'failed', text, hasNotBegun: true, hasKnownCause: isKnown(why.message), error }
 }
 
-const isKnown = (error: string): boolean => reasonIn([error]).code !== 'unknown'
+export const isKnown = (error: string): boolean => reasonIn([error]).code !== 'unknown'
 
 const failedError = (text: string, next: string | undefined) =>
   new AppError('failed', text, next ? { next } : {})

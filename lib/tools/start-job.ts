@@ -1,6 +1,6 @@
 /** The part of an action that starts a job of lib/jobs/backups/ or lib/jobs/updates/, and tells where to follow it. */
 import { seconds, sleep } from '../base/clock.ts'
-import type { JobState } from '../base/job.ts'
+import { asWork, type Job, type JobState } from '../base/job.ts'
 import { paths } from '../base/urls.ts'
 import type { WriteOutcome } from '../cluster/proxmox/types.ts'
 import type { JobSite } from '../jobs/steps/types.ts'
@@ -18,6 +18,9 @@ const STATES: Record<JobState, string> = {
   cancelled: 'was cancelled',
 }
 
+const toOutcome = ({ state, text = '' }: Job): WriteOutcome =>
+  state === 'failed' ? { result: 'failed', text } : { result: 'ok' }
+
 export const clusterJobsOf = ({
   clusterJobs,
   site,
@@ -28,7 +31,8 @@ export const clusterJobsOf = ({
 
 /**
  * `whyNot` names a job that works on the same target. The result has `job` and `url`. With `awaitsEnd`, the action
- * lasts as long as its job. With `goesFirst`, it ends a job on its target that can give way.
+ * lasts as long as its job; in a repair it ends at once, and a failure of the work still counts for the circuit breaker.
+ * With `goesFirst`, it ends a job on its target that can give way.
  */
 export const startsJob = <Name extends KindName>(
   context: ToolContext,
@@ -38,7 +42,7 @@ export const startsJob = <Name extends KindName>(
   { awaitsEnd = false, goesFirst = false } = {},
 ): Pick<
   PreparedAction,
-  'run' | 'resume' | 'readBack' | 'whyNot' | 'code' | 'holds' | 'displaces'
+  'run' | 'awaitWork' | 'resume' | 'readBack' | 'whyNot' | 'code' | 'holds' | 'displaces'
 > => {
   const { clusterJobs, site } = clusterJobsOf(context)
   const input = { ...given, site: site.id } as InputOf<Name>
@@ -49,8 +53,9 @@ export const startsJob = <Name extends KindName>(
     const waited = sleep(context.clock, WAIT_MS, closing).catch(() => undefined)
     const ended = clusterJobs.jobs.ended(id)
     const job = await (awaitsEnd ? ended : Promise.race([ended, waited]))
-    return job?.state === 'failed' ? { result: 'failed', text: job.text ?? '' } : { result: 'ok' }
+    return job ? toOutcome(job) : { result: 'ok' }
   }
+  let repair: number | undefined
   return {
     whyNot:
       open && !givesWay ? `${open.title} is still running. See ${paths.job(open.id)}.` : undefined,
@@ -60,9 +65,12 @@ export const startsJob = <Name extends KindName>(
     async run({ closing }) {
       if (goesFirst) await clusterJobs.jobs.clearWay(target, jobRequester(onBehalfOf))
       const { id, outer } = clusterJobs.start(name, input, jobRequester(onBehalfOf), onBehalfOf.job)
+      if (outer && awaitsEnd) repair = id
       // A repair that has taken the work in begins it only after this action.
       return { outcome: outer ? Promise.resolve({ result: 'ok' }) : follow(id, closing) }
     },
+    awaitWork: async () =>
+      repair === undefined ? undefined : toOutcome(asWork(await clusterJobs.jobs.ended(repair))),
     resume: async () => (open && !open.outer && awaitsEnd ? follow(open.id) : { result: 'ok' }),
     async readBack(since) {
       const job = clusterJobs.newestOf(name, input)

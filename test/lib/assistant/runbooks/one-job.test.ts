@@ -1,10 +1,11 @@
 /** A repair whose tool has steps of its own is one job, from the click to its result. */
 import * as assert from 'uvu/assert'
 import { PROOF } from '../../../../lib/assistant/runbooks/job.ts'
-import { minutes } from '../../../../lib/base/clock.ts'
+import { minutes, seconds } from '../../../../lib/base/clock.ts'
 import { asWork } from '../../../../lib/base/job.ts'
 import { paths } from '../../../../lib/base/urls.ts'
 import { CHECK } from '../../../../lib/jobs/trials/types.ts'
+import { openAway } from '../../../support/away-stage.ts'
 import { openChecked } from '../../../support/checked-stage.ts'
 import { approveIn } from '../../../support/people-on-stage.ts'
 import { stageSuite } from '../../../support/stage.ts'
@@ -71,6 +72,25 @@ test('a change that does not help fails that one job, and its incident reports i
   assert.match(job().text, 'Jarvis has undone its change.')
   assert.match(text(), 'timeuot')
   assert.match(incident().nextStep, 'did not help')
+})
+
+test('a revert of settings that fails in the job of a repair counts for the circuit breaker', async () => {
+  const { stage, until, promises } = await openAway(open)
+  const { limits } = stage.safety
+  const findRevert = () => stage.jobs.list({ kind: 'change-revert' })[0]
+  stage.scenarios.on('wrong-bridge', '303')
+  await until(() => promises().length > 0, minutes(10))
+  stage.scenarios.on('task-fails', 'vzstart')
+  await stage.pass(minutes(10))
+  for (const id of ['302', '103']) {
+    const targets = [{ kind: 'guest', id }]
+    limits.failed(limits.started({ caller: 'script', tool: 'guest_stop', tier: 'YELLOW', targets }))
+  }
+  assert.not.ok(limits.breaker())
+  await until(() => findRevert()?.state === 'failed', minutes(10))
+  await stage.pass(seconds(1))
+  assert.ok(findRevert().outer)
+  assert.ok(limits.breaker(), findRevert().text)
 })
 
 test('it goes on after a restart of Jarvis before, during and after the change', async () => {
