@@ -1,6 +1,6 @@
 /** The kind that updates the packages, the images, the application or the release of a guest. It only has to keep what worked. */
 
-import { hours } from '../../../base/clock.ts'
+import { hours, seconds } from '../../../base/clock.ts'
 import { AppError, toAppError } from '../../../base/errors.ts'
 import { count, someOf } from '../../../base/format.ts'
 import { harmless } from '../../../base/sanitize.ts'
@@ -8,6 +8,8 @@ import { describeHealth, readHealth } from '../../judge/health.ts'
 import { awaitVerdict, DOUBTS, kindOfFaults, PROVES_MS, type Verdict } from '../../judge/verdict.ts'
 import { rebootGuest } from '../../steps/destroy.ts'
 import { type DetachedFailure, mayHaveBegun } from '../../steps/detached.ts'
+import { readTasks } from '../../steps/guest-mark.ts'
+import { taskType } from '../../steps/power.ts'
 import { memoryOf, once } from '../../steps/step.ts'
 import { ageOnNode, claimOf, nameOfWay } from '../../steps/way-back.ts'
 import { confirmApplication, runUpdater } from '../../updates/application/run.ts'
@@ -140,10 +142,19 @@ const restart = async ({ site, step }: TrialRun, { ref, release }: UpdatePart): 
   return failure ?? count(restarted.length, 'service')
 }
 
+/** A retry erases the record of its step, but a reboot may go through although its task was cancelled. */
+const wasRebooted = async ({ site, step }: TrialRun, { ref }: UpdatePart): Promise<boolean> => {
+  const since = readUpdate(step).way!.at
+  return (await readTasks(site, ref)).some(
+    ({ type, starttime }) => type === taskType(ref, 'reboot') && seconds(starttime) >= since,
+  )
+}
+
 const start = async (run: TrialRun, update: UpdatePart): Promise<string> => {
   const { site, step } = run
   const restarted = await record.once(step, 'restarted', () => restart(run, update))
   const why = record.get(step, 'needsReboot')
+  if (!why && step.attempt > 1) record.set(step, 'has rebooted', await wasRebooted(run, update))
   const mayGoOn = !step.whyLapsed() || memoryOf(step, 'reboot').get()
   if (!why || !update.mayReboot || !mayGoOn) return restarted
   await rebootGuest(site, step, claimOf(update, readUpdate(step).way!)).catch((thrown) => {

@@ -4,7 +4,7 @@ import { owner } from '../../../../cli/drills/owner.ts'
 import { publishImage, runImage, setRegistryFault } from '../../../../lab/world/images.ts'
 import { insideOf } from '../../../../lab/world/insides.ts'
 import { installedVersion, publishPackage, publishService } from '../../../../lab/world/packages.ts'
-import { days, hours, minutes } from '../../../../lib/base/clock.ts'
+import { days, hours, minutes, seconds } from '../../../../lib/base/clock.ts'
 import { secretNameOf } from '../../../../lib/incidents/alerts/secret-fields.ts'
 import { windowsAround } from '../../../../lib/jobs/schedules/window.ts'
 import { listsDue } from '../../../../lib/jobs/updates/schedule/look.ts'
@@ -262,6 +262,28 @@ test('a guest is rebooted only if the schedule allows it, and otherwise says tha
     )
     assert.is(t.scene.alerts.length, 1)
   }
+})
+
+test('a guest whose reboot was cancelled too late still gets the time to boot after a retry', async () => {
+  const t = await open()
+  const { jobs } = t.scene.jarvis
+  const guest = t.world.guest(302)
+  publishService(guest, { needsReboot: true })
+  await t.schedule({ reboot: true })
+  await t.untilTask('vzreboot', 302)
+  const { id } = jobs.open()[0]
+  jobs.cancel(id, owner)
+  await t.ended(id)
+  // The simulator breaks a reboot off, while a real guest that has got the request goes through with it.
+  await t.asRoot('POST', `/nodes/${guest.node}/lxc/302/status/reboot`)
+  assert.ok(await t.scene.pass(minutes(1), () => !insideOf(guest).needsReboot))
+  const [unit] = insideOf(guest).units
+  jobs.retry(id, owner)
+  for (let restarts = 1; restarts <= 42; restarts++) {
+    Object.assign(unit, { restarts, runs: unit.runs + 1, startedAt: t.world.now() })
+    await t.scene.pass(seconds(5))
+  }
+  assert.match((await t.ended(id)).text, '302 wiki is updated')
 })
 
 test('a bad image is rolled back, and a registry that is down is asked again', async () => {
