@@ -37,7 +37,7 @@ import { createAnnounced } from './announced.ts'
 import { createAnnouncer } from './announcer.ts'
 import { createAnswers } from './answers.ts'
 import { createAttempts } from './attempts.ts'
-import { createRunbookJob, RUNBOOK_JOB } from './job.ts'
+import { createRunbookJob, isRepair, RUNBOOK_JOB } from './job.ts'
 import { switchedOff } from './names.ts'
 import { describeCourse, describeHarm, describeWithoutRepair } from './next-step.ts'
 import { createOffers } from './offers.ts'
@@ -175,16 +175,15 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     if (held?.every((job) => jobs.find(job)?.state === 'running')) return true
     // A start would let the application begin anew, with empty data.
     if (findHarmful(jobs, object)) return true
-    return jobs
-      .open()
-      .map(asOuter)
-      .some((job) => {
-        if (job.id === leftOut?.id) return false
-        if (job.kind === INVESTIGATION) return mandateOf(job)?.guest === object
-        if (job.kind !== RUNBOOK_JOB) return job.target === object
-        const input = inputOf(job)
-        return input.problem === id || (input.object === object && isActing(job))
-      })
+    return jobs.open().some((job) => {
+      if (job.id === leftOut?.id) return false
+      if (job.kind === INVESTIGATION) return mandateOf(job)?.guest === object
+      // The work of a repair may lie on another machine than its problem.
+      if (job.kind !== RUNBOOK_JOB && !job.workEnd && job.target === object) return true
+      if (!isRepair(job)) return false
+      const input = inputOf(job)
+      return input.problem === id || (input.object === object && isActing(asOuter(job)))
+    })
   }
 
   const isOffInFile: Runbooks['isOffInFile'] = (name) =>

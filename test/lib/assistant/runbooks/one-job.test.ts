@@ -1,7 +1,8 @@
 /** A repair whose tool has steps of its own is one job, from the click to its result. */
 import * as assert from 'uvu/assert'
+import { insideOf } from '../../../../lab/world/insides.ts'
 import { PROOF } from '../../../../lib/assistant/runbooks/job.ts'
-import { minutes, seconds } from '../../../../lib/base/clock.ts'
+import { minutes, seconds, sleep } from '../../../../lib/base/clock.ts'
 import { asWork } from '../../../../lib/base/job.ts'
 import { paths } from '../../../../lib/base/urls.ts'
 import { CHECK } from '../../../../lib/jobs/trials/types.ts'
@@ -116,6 +117,42 @@ test('it holds its guest during the change, and says what a cancellation has lef
   assert.is(job().state, 'cancelled')
   assert.match(job().text, 'is still in place')
   assert.is(stage.jobs.canRetry(job()), false)
+})
+
+test('the repairs of a guest wait while the repair of another guest works in it', async () => {
+  const { stage, alice, outages, until } = await openChecked(open, ['home', 'adguard'], {
+    level: 1,
+  })
+  const { runbooks, jobs, world } = stage
+  // Otherwise the work would hide the outage of its guest, and its approval by a person would delay the repair.
+  stage.clusterJobs.work.begin = () => {}
+  stage.tools.last = () => undefined
+  for (const vmid of [302, 303]) insideOf(world.guest(vmid)).units[0].state = 'failed'
+  await until(() => outages().filter(({ incident }) => incident).length === 2)
+  const [other, own] = ['guest/302', 'guest/303'].map((key) =>
+    outages().find(({ object }) => object === key),
+  )
+  const [file, { text }] = Object.entries(world.guest(302).data.files)[0]
+  const [passage] = text.split('\n')
+  const args = { vmid: 302, path: file, passage, replacement: `${passage} # edited` }
+  const steps = [{ tool: 'guest_file_edit', args }]
+  const plan = runbooks.planFor(own)
+  const runbook = { ...plan.runbook, name: 'own' }
+  const { id } = runbooks.start(own.incident, person, { ...plan, runbook, steps })
+  await until(() => runbooks.approvalOf(own.incident))
+  const { exec } = stage.ssh
+  stage.ssh.exec = async (...args) => {
+    // The work hangs when it keeps the file, so the outage of its guest goes on.
+    if (`${args[1]}`.includes(`-job-${id}`)) await sleep(stage.clock, minutes(10))
+    return exec(...args)
+  }
+  await approveIn(stage, alice, runbooks.approvalOf(own.incident))
+  await until(() => jobs.find(id).outer)
+  stage.safety.settings.set({ level: 4 }, 'alice')
+  await stage.pass(minutes(2))
+  assert.is(asWork(jobs.find(id)).state, 'running')
+  assert.equal(runbooks.statusOf(other.incident), { is: 'repairing' })
+  assert.not.match(await alice.read(paths.incident(other.incident)), 'The repair waits')
 })
 
 test('the steps behind the change find the guest free, and a second change gets a job of its own', async () => {
