@@ -274,7 +274,7 @@ export const createJobs = (options: JobsOptions): Jobs => {
     const job = store.find(id)
     const step = job?.steps.find(({ state }) => state === 'running')
     if (!job || !step || running.get(id)?.controller.signal.aborted !== false) return undefined
-    if (job.outer || !kindOf(job)?.takesWork?.(job.input)) return undefined
+    if (job.outer || !kindOf(job)?.takesWork?.(job.input, step.name)) return undefined
     // Undo, the history and probations go by the numbers of jobs, so no work may get a lower one than an earlier change.
     if (store.latestOn(work.kind, work.target).some((one) => one.id > id)) return undefined
     const newer = store.list({ since: job.startedAt, limit: ALL }).filter((one) => one.id > id)

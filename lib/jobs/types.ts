@@ -75,8 +75,8 @@ export type JobKind<Input = never> = {
   holds?(input: Input, job?: number): Holds
   /** It only watches whether a restart has helped, or waits for its first approval, so an approved trial may end it. */
   canGiveWay?(job: Job): boolean
-  /** Whether work that its steps start through a tool becomes a part of this job, in place of a second job. */
-  takesWork?(input: Input): boolean
+  /** Whether work that this step starts through a tool becomes a part of this job, in place of a second job. */
+  takesWork?(input: Input, step: string): boolean
   /** Its steps can be repeated at any point, so they wait for slow nodes and for room on the disk. */
   isPatient?: boolean | undefined
   /** Otherwise it ends after an absence of over an hour. Steps that do harm must then ask `whyLapsed`. */

@@ -354,6 +354,8 @@ export type ActionTool = Common & {
   isQuiet?: boolean
   /** Some arguments only read. Such calls also run while STOP is pressed. */
   mayOnlyRead?: boolean
+  /** It starts a job, whose steps become a part of the job of a runbook that has called it. */
+  joinsRepair?: boolean
   /** Types of the Proxmox tasks that it starts, to find a task whose UPID was lost. */
   tasks: string[]
   /** Throws `not-found`, `forbidden`, or whatever reading fails with. */

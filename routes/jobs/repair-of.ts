@@ -1,7 +1,7 @@
 /** Ties a job to its repair and to its incident. */
 
 import { isRepair } from '../../lib/assistant/runbooks/job.ts'
-import { approvalOf } from '../../lib/assistant/runbooks/tool-step.ts'
+import { actionOf, approvalOf, joinsRepair } from '../../lib/assistant/runbooks/tool-step.ts'
 import { visibleTo } from '../../lib/base/hidden-commands.ts'
 import { asOuter, type Job, listShownSteps } from '../../lib/base/job.ts'
 import type { Requester } from '../../lib/base/requester.ts'
@@ -17,9 +17,17 @@ import type { RepairProgress } from '../../views/panels/types.ts'
 import type { RouteServices } from '../context.ts'
 import { listUndoButtons } from './undo-buttons.ts'
 
+/** A change that is approved after a newer one in its guest has a job of its own, which holds its way back. */
+const findWork = ({ jobs, tools }: RouteServices, job: Job): Job => {
+  if (!isRepair(job) || job.outer) return job
+  const step = job.steps[inputOf(job).steps.findIndex(joinsRepair)]
+  const action = step && tools.action(actionOf(jobs.saved(job.id, step.name)) ?? 0)
+  return jobs.find(action?.job ?? 0) ?? job
+}
+
 export const readCourse = (app: RouteServices, job: Job, reader: Requester): JobCourse => ({
   steps: listShownSteps(job).filter(({ state }) => job.state === 'running' || state !== 'waiting'),
-  undo: listUndoButtons(app, job, reader),
+  undo: listUndoButtons(app, findWork(app, job), reader),
   approvals: (isRepair(job) ? asOuter(job).steps : [])
     .map(({ name }) => approvalOf(app.jobs.saved(job.id, name)))
     .flatMap((id) => app.safety.approvals.current(id ?? 0) ?? [])

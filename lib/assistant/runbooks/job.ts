@@ -26,6 +26,7 @@ import {
   createToolSteps,
   hasActed,
   hasOnlyDetachedSteps,
+  joinsRepair,
   LOOK_EVERY_MS,
   type StillFits,
   type ToolStepOptions,
@@ -172,7 +173,9 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<Input> => 
       ...input.steps.map(toolStep),
       ...(input.overWithinMs === undefined ? [] : [proof]),
     ],
-    takesWork: ({ startsJob }) => startsJob === true,
+    takesWork: ({ startsJob, steps }, name) =>
+      startsJob === true &&
+      steps.some((one, i) => toolStep(one, i).name === name && joinsRepair(one)),
     canGiveWay(job) {
       if (options.awaited.has(job.id)) return job.steps[0]?.state === 'running'
       return (

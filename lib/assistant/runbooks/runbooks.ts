@@ -48,13 +48,14 @@ import { runbooks as allRunbooks } from './registry.ts'
 import { createReports, type ReportOptions } from './reports.ts'
 import {
   hasOnlyDetachedSteps,
+  joinsRepair,
   RUNBOOK_CALLER,
   type StillFits,
   type ToolStepOptions,
   withdrawRequest,
 } from './tool-step.ts'
 import type { Runbook } from './types.ts'
-import { planWanted, startsJudgedJob } from './wanted.ts'
+import { planWanted } from './wanted.ts'
 
 export type Runbooks = {
   all(): readonly Runbook[]
@@ -360,7 +361,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     const open = jobs.openOn(problem.object)
     const isShared =
       open?.kind === RUNBOOK_JOB && inputOf(open).problem !== problem.id && !isActing(open)
-    const startsJob = runbook.startsJob || startsJudgedJob(plan) || undefined
+    const startsJob = steps.some(joinsRepair) || undefined
     const job = jobs.start(
       kind,
       {

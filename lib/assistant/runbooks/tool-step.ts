@@ -72,6 +72,11 @@ export const noRoomOf = (saved: unknown): NoRoom | undefined => (saved as Begun 
 export const hasActed = (saved: unknown): boolean => actionOf(saved) !== undefined
 export const wasHeld = (saved: unknown): boolean => (saved as Begun | undefined)?.wasHeld === true
 
+export const joinsRepair = ({ tool }: ToolStep): boolean => {
+  const found = toolNamed(tool)
+  return found?.kind === 'action' && found.joinsRepair === true
+}
+
 /** Detached steps do not build on each other, so their repair can end after any of them. */
 export const hasOnlyDetachedSteps = ({ steps }: RunbookInput): boolean =>
   steps.every(({ isDetached }) => isDetached)
@@ -267,7 +272,7 @@ export const createToolSteps = (
     return 'started'
   }
 
-  /** For work that the repair could not take in, such as its second trial. Cancelling the repair cancels that job too. */
+  /** For work that the repair could not take in, such as an update. Cancelling the repair cancels that job too. */
   const followJob = async (id: number, { signal, report, by }: Context): Promise<string> => {
     report(`follows job ${id}`)
     for (;;) {

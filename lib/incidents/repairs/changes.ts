@@ -128,7 +128,6 @@ export const takeBackChange: Repair = {
   },
   leads: true,
   isTriedOnce: true,
-  startsJob: true,
   overWithinMs: minutes(3),
   onRealNode: 'in part: with real applications, without Proxmox',
 }

@@ -124,7 +124,6 @@ export const revertImages: Repair = {
   leads: true,
   isAlternative: true,
   isTriedOnce: true,
-  startsJob: true,
   onRealNode: 'yes',
 }
 
@@ -133,7 +132,6 @@ const ROLLBACK = {
   needsClick: true,
   isAlternative: true,
   isTriedOnce: true,
-  startsJob: true,
   precedesReboot: followsChange,
 } satisfies Partial<Repair>
 
@@ -206,7 +204,6 @@ export const findWorkingBackup: Repair = {
   }),
   isTriedOnce: true,
   isPreparation: true,
-  startsJob: true,
   needsGuest: true,
   onRealNode: 'in part: its tool',
 }
@@ -241,7 +238,6 @@ export const restoreBackup: Repair = {
   overWithinMs: minutes(5),
   needsClick: true,
   isTriedOnce: true,
-  startsJob: true,
   needsGuest: true,
   onRealNode: 'in part: its tool',
 }

@@ -123,7 +123,6 @@ export const revertNodeChange: Repair = {
   needsClick: true,
   leads: true,
   isTriedOnce: true,
-  startsJob: true,
   overWithinMs: minutes(3),
   onRealNode: 'yes',
 }
@@ -150,7 +149,6 @@ export const finishInstallation: Repair = {
       ? [{ tool: 'change_revert', args: { node: nodeOf(problem), reinstall: true } }]
       : undefined,
   needsClick: true,
-  startsJob: true,
   overWithinMs: minutes(3),
   onRealNode: 'yes',
 }

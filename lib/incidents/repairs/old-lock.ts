@@ -34,7 +34,6 @@ export const clearOldLock: Repair = {
   },
   leads: true,
   isTriedOnce: true,
-  startsJob: true,
   overWithinMs: minutes(3),
   onRealNode: 'in part: with a real application, without Proxmox',
 }

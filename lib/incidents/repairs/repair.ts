@@ -149,8 +149,6 @@ export type Repair = {
   isTriedOnce?: boolean | undefined
   /** It leaves its object alone, and finds what the next repair needs. */
   isPreparation?: boolean | undefined
-  /** Its tool starts a job, and its step ends with that job. */
-  startsJob?: boolean | undefined
   /** For the manual: whether it has repaired the fault on a real node. */
   onRealNode: `${'yes' | 'no' | 'in part'}${string}`
 }

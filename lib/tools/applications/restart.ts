@@ -63,6 +63,7 @@ export const applicationRestart = defineActionTool({
     taint: 'if suspicious',
     ...PROPOSABLE_CHANGE,
   },
+  joinsRepair: true,
   words: {
     action: 'Restart the application[ {application}] in {label}',
     button: 'Restart',

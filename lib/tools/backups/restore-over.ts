@@ -54,6 +54,7 @@ export const guestRestoreOver = defineActionTool({
     taint: 'if suspicious',
     ...DESTROYS_GUEST,
   },
+  joinsRepair: true,
   words: {
     action: 'Restore over {label}',
     button: 'Restore',

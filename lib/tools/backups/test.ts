@@ -153,6 +153,7 @@ export const backupFindWorking = defineActionTool({
   title: 'Find the newest backup that works',
   description:
     'Tests the backups of a guest, newest first, until its checks pass in one. Restores nothing over the guest. Returns a job.',
+  joinsRepair: true,
   words: {
     action: 'Find the newest working backup of {label}',
     button: 'Search',

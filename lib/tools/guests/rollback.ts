@@ -65,6 +65,7 @@ export const guestRollback = defineActionTool({
     taint: 'if suspicious',
     ...DESTROYS_GUEST,
   },
+  joinsRepair: true,
   words: {
     action: 'Roll {label} back[ to {snapshot}]',
     button: 'Roll back',

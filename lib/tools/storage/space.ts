@@ -158,6 +158,7 @@ export const spaceFree = defineActionTool({
     taint: 'if suspicious',
     ...OPERATOR_CHANGE,
   },
+  joinsRepair: true,
   words: {
     action: 'Free space on {label}',
     button: 'Free the space',

@@ -61,6 +61,7 @@ export const guestFileEdit = defineActionTool({
     hiddenFromViewers: 'contents',
     proposable: true,
   },
+  joinsRepair: true,
   words: {
     action: 'Edit a file in {label}',
     button: 'Save and restart',

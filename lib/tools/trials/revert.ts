@@ -33,6 +33,7 @@ export const changeRevert = defineActionTool({
     ...ADMIN_CHANGE,
     exemptions: ['asking at level 3'],
   },
+  joinsRepair: true,
   words: {
     action: 'Revert a change in {label}',
     variant: { argument: 'reinstall', is: true, action: 'Install packages again in {label}' },

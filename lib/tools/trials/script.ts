@@ -75,6 +75,7 @@ export const guestScript = defineActionTool({
     hiddenFromViewers: 'contents',
     exemptions: ['as mandated'],
   },
+  joinsRepair: true,
   words: {
     action: 'Run a script in {label}',
     button: 'Run the script',

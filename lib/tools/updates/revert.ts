@@ -40,6 +40,7 @@ export const guestUpdateRevert = defineActionTool({
     taint: 'if suspicious',
     ...ADMIN_CHANGE,
   },
+  joinsRepair: true,
   words: {
     action: 'Revert to the old images of {label}',
     button: 'Revert',

@@ -93,7 +93,6 @@ export const emptyLog: Repair = {
   when: 'A log that a unit keeps writing takes at least a fifth of the used space on the full disk of a guest or node.',
   tools: ['space_free'],
   needsClick: true,
-  startsJob: true,
   isTriedOnce: true,
   steps(problem) {
     const { floodingLog, detail: mount = '/' } = problem

@@ -36,7 +36,6 @@ export const remakeFolder: Repair = {
   },
   leads: true,
   isTriedOnce: true,
-  startsJob: true,
   overWithinMs: minutes(3),
   onRealNode: 'in part: with nginx and Docker, without Proxmox',
 }
@@ -83,7 +82,6 @@ const createAtBoot: Repair = {
   },
   needsClick: true,
   isTriedOnce: true,
-  startsJob: true,
   overWithinMs: minutes(6),
   onRealNode: 'in part: with nginx, without Proxmox',
 }

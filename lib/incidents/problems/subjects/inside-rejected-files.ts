@@ -60,7 +60,6 @@ const revertRejected: Repair = {
     rejection?.faulty !== undefined &&
     survey?.files[rejection.faulty.path]?.id === rejection.faulty.version,
   isTriedOnce: true,
-  startsJob: true,
   // A start is judged by the first look that comes three minutes after it.
   overWithinMs: minutes(10),
   onRealNode: 'in part: with Home Assistant, without Proxmox',

@@ -9,6 +9,7 @@ import { CHECK } from '../../../../lib/jobs/trials/types.ts'
 import { openAway } from '../../../support/away-stage.ts'
 import { openChecked } from '../../../support/checked-stage.ts'
 import { approveIn } from '../../../support/people-on-stage.ts'
+import { approveCall } from '../../../support/run-job.ts'
 import { stageSuite } from '../../../support/stage.ts'
 
 const { test, open } = stageSuite('one job for one click', { hasFiles: true })
@@ -155,26 +156,44 @@ test('the repairs of a guest wait while the repair of another guest works in it'
   assert.not.match(await alice.read(paths.incident(other.incident)), 'The repair waits')
 })
 
-test('the steps behind the change find the guest free, and a second change gets a job of its own', async () => {
-  const edit = (passage: string, replacement: string) => ({
-    tool: 'guest_file_edit',
-    args: { vmid: 303, path, passage, replacement },
-  })
-  const { stage, job, approve, until, end, listNew, text } = await startRepair([
-    edit('timeuot', 'timeout'),
-    edit('timeout: 30', 'timeout: 60'),
+const RESTART = { tool: 'application_restart', args: { vmid: 303, application: 'home' } }
+
+test('the steps behind the change find the guest free, and Undo stays', async () => {
+  const args = { vmid: 303, path, passage: 'timeuot', replacement: 'timeout' }
+  const { alice, job, approve, end, listNew } = await startRepair([
+    { tool: 'guest_file_edit', args },
+    { tool: 'guest_snapshot', args: { vmid: 303, name: 'mended' } },
   ])
   await approve()
-  await until(() => asWork(job()).state === 'done')
-  assert.is(stage.jobs.openOn('guest/303'), undefined)
-  await until(() => job().steps.some(({ state, approval }) => state === 'running' && approval))
+  await end()
+  assert.equal([job().state, listNew().length], ['done', 1], job().text)
+  assert.match(await alice.read(paths.job(job().id)), paths.jobAction(job().id, 'undo'))
+})
+
+test('the page of a repair has the Undo of a change that was approved after a newer one', async () => {
+  const { stage, alice, until, job, approve, end, listNew } = await startRepair()
+  void approveCall(stage, RESTART.tool, RESTART.args)
+  await until(() => listNew().length === 2 && listNew()[0].state !== 'running')
   await approve()
   await end()
+  const [change] = listNew()
+  assert.equal([change.kind, change.state, job().outer], ['change-revert', 'done', undefined])
+  assert.match(await alice.read(paths.job(job().id)), paths.jobAction(change.id, 'undo'))
+})
+
+test('the restart of an application in a runbook starts no second job', async () => {
+  const { stage, outages, until } = await openChecked(open, ['home'], { level: 1 })
+  insideOf(stage.world.guest(303)).units[0].state = 'failed'
+  await until(() => outages()[0]?.incident)
+  const plan = stage.runbooks.planFor(outages()[0])
+  const own = { ...plan, steps: [RESTART], runbook: { ...plan.runbook, name: 'own' } }
+  const { id } = stage.runbooks.start(outages()[0].incident, person, own)
+  await until(() => stage.jobs.find(id).state !== 'running')
   assert.equal(
-    listNew().map(({ state }) => state),
-    ['done', 'done'],
+    stage.jobs.list().map(({ kind, state }) => [kind, state]),
+    [['application-restart', 'done']],
+    stage.jobs.find(id).text,
   )
-  assert.match(text(), 'timeout: 60')
 })
 
 test.run()
