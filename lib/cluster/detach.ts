@@ -1,4 +1,4 @@
-/** Starts a process in a machine so that it outlives the connection and Jarvis, and follows it to its end. */
+/** Starts a process in a machine so that it outlives the connection and Jarvis, follows it to its end, and ends it early. */
 
 import { type Clock, seconds, sleep } from '../base/clock.ts'
 import { type AppError, toAppError } from '../base/errors.ts'
@@ -12,6 +12,26 @@ export const DETACH = `detach() { setsid "$@" </dev/null >/dev/null 2>&1 & }
 await_pid() { tries=0; until [ -s "$dir/pid" ]; do [ $((tries += 1)) -le $(($1 * 10)) ] || return; sleep 0.1; done; }
 is_running() { pid=$(cat "$dir/pid") && tr '\\000' ' ' <"/proc/$pid/cmdline" | grep -qF -e "$dir/" -e "$dir "; } 2>/dev/null
 print_state() { state=died; ! is_running || state=running; [ ! -s "$dir/exit" ] || state="exit $(cat "$dir/exit")"; echo "$state"; }`
+
+/**
+ * Adds two functions for a run that can be ended, and then replaced by another one in the same folder.
+ * `start_run ARGUMENTS` runs the script on its input, behind the commands in `$prefix`.
+ * `end_run SIGNAL` signals the process group in the file `child`, or else that of the run, and fails if the run outlives 10 s.
+ */
+export const RUN_CONTROL = `${DETACH}
+prefix=
+start_run() {
+  { echo 'echo $$ >"\${0%/*}/pid"'; cat; } >"$dir/work" || return
+  # shellcheck disable=SC2086 # The prefix has several words.
+  detach $prefix sh "$dir/work" "$@"
+  await_pid 30
+}
+goes_on() { is_running && [ ! -s "$dir/exit" ]; }
+end_run() {
+  goes_on || return 0
+  kill "-$1" "-$(cat "$dir/child" 2>/dev/null || echo "$pid")" 2>/dev/null || :
+  tries=0; while goes_on; do [ $((tries += 1)) -le 100 ] || exit 1; sleep 0.1; done
+}`
 
 /** `lost`: it is gone without an exit code, as after a reboot. */
 export type RunEnd = { code: number } | 'lost'

@@ -1,6 +1,6 @@
 /** The run that makes, inspects and deletes the copies in a machine. Sizes in KiB. */
 import { KEPT_IN } from '../../cluster/changes/types.ts'
-import { DETACH } from '../../cluster/detach.ts'
+import { RUN_CONTROL } from '../../cluster/detach.ts'
 import { KEEPING_MARK } from '../../cluster/inside/activity.ts'
 import { guestScript } from '../../cluster/machine.ts'
 import {
@@ -82,7 +82,6 @@ filter_copy() {
 
 const MAIN = `trap : TERM
 exec 3>>${RUN_IN}/report
-echo $$ >${RUN_IN}/pid
 pool=$1 aside=$2 wanted=" $3 " largest=0; shift 3
 for folder in ${KEPT_IN}/*-job-*/program* ${KEPT_IN}/*-job-*/folders; do
   [ -d "$folder" ] && [ ! -L "$folder" ] || continue
@@ -121,13 +120,7 @@ while [ $# -gt 0 ]; do
 done
 echo 'done' >&3`
 
-const CONTROL = `dir=${RUN_IN}
-${DETACH}
-end_run() {
-  is_running || return 0
-  kill -KILL "-$pid"
-  tries=0; while is_running; do [ $((tries += 1)) -le 50 ] || exit 1; sleep 0.1; done
-}`
+const CONTROL = `dir=${RUN_IN}\n${RUN_CONTROL}`
 
 /**
  * Ends an earlier run, and starts a detached one. `$1`: the room in the pool. `$2`: `drop` deletes all programs and folders that
@@ -142,16 +135,15 @@ export const buildStart = (keepers: Record<string, Pick<VersionKeeper, 'function
     'versions-start',
     `${CONTROL}
 umask 077
-end_run
-rm -rf ${RUN_IN} && mkdir ${RUN_IN} && cat >${RUN_IN}/work <<'JARVIS_WORK' || exit
-${[...loaders, COPIES, MAKING, FILTERING, MAIN].join('\n')}
-JARVIS_WORK
-gently=
+end_run KILL
+rm -rf ${RUN_IN} && mkdir ${RUN_IN} || exit
+prefix='env ${KEEPING_MARK}=1'
 for way in 'systemd-run -q --scope -p CPUWeight=1 -p IOWeight=1' 'nice -n 19' 'ionice -c 3'; do
-  $way true 2>/dev/null && gently="$gently $way"
+  $way true 2>/dev/null && prefix="$prefix $way"
 done
-detach env ${KEEPING_MARK}=1 $gently sh ${RUN_IN}/work "$@"
-await_pid 30 && echo end`,
+start_run "$@" <<'JARVIS_WORK' && echo end
+${[...loaders, COPIES, MAKING, FILTERING, MAIN].join('\n')}
+JARVIS_WORK`,
   )
 }
 
@@ -159,7 +151,7 @@ await_pid 30 && echo end`,
 export const REPORT = guestScript(
   'versions-report',
   `${CONTROL}
-if [ "$1" = stop ]; then end_run; rm -rf ${VERSIONS_IN}/.half; fi
+if [ "$1" = stop ]; then end_run KILL; rm -rf ${VERSIONS_IN}/.half; fi
 is_running && echo running
 cat ${RUN_IN}/report 2>/dev/null
 echo end`,

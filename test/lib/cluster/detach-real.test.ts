@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import * as assert from 'uvu/assert'
-import { DETACH } from '../../../lib/cluster/detach.ts'
+import { DETACH, RUN_CONTROL } from '../../../lib/cluster/detach.ts'
 import { detachedScript } from '../../../lib/jobs/steps/detached.ts'
 import { suiteNeeding } from '../../support/requirements.ts'
 import { until } from '../../support/until.ts'
@@ -48,6 +48,27 @@ test('a process that only has the number of a run is not that run', async () => 
   const script = `dir=$PWD/run; mkdir run; echo $$ >run/pid\n${DETACH}\nis_running || echo gone`
   assert.is(await sh(script, join(folder, 'run2')), 'gone\n')
   assert.is(await ask(), 'died')
+})
+
+const control = (command: string): Promise<string> =>
+  sh(`dir=$PWD/run; mkdir -p run\n${RUN_CONTROL}\n${command}`)
+
+test('a run gets its arguments and its prefix, and ends with all its processes', async () => {
+  await control(`prefix='env MARK=set'; start_run 'two words' <<'END'
+tail -f /dev/null & echo "$MARK $1" >seen; echo $! >inner; wait
+END`)
+  await until(async () =>
+    (await control('cat inner 2>/dev/null; print_state')).match(/^\d+\nrunning/),
+  )
+  assert.is(await control('cat seen; end_run KILL; print_state'), 'set two words\ndied\n')
+  await until(async () => !(await sh('cat "/proc/$(cat inner)/cmdline" 2>/dev/null; :')))
+})
+
+test('a build that an earlier release has started is ended by its child, and still writes its exit code', async () => {
+  await control(`echo 'cd "$1"; timeout 60 sh -c ": >begun; exec tail -f /dev/null" & echo $! >child; wait $!; echo $? >exit' >run/go
+detach sh "$dir/go" "$dir"; echo $! >run/pid`)
+  await until(() => sh('[ -e run/begun ] && cat run/child; :'))
+  assert.is(await control('end_run TERM; print_state'), 'exit 143\n')
 })
 
 test.run()

@@ -7,7 +7,7 @@
 import type { Clock } from '../../../base/clock.ts'
 import { AppError } from '../../../base/errors.ts'
 import { limits } from '../../../base/limits.ts'
-import { DETACH, followRun, type Piece, toPiece } from '../../../cluster/detach.ts'
+import { followRun, type Piece, RUN_CONTROL, toPiece } from '../../../cluster/detach.ts'
 import type { ExecResult } from '../../../cluster/ssh/exec.ts'
 import type { Ssh } from '../../../cluster/ssh/ssh.ts'
 
@@ -35,7 +35,7 @@ const PIECE = 60_000
 /** How long a container may be unreachable while a script runs in it. */
 const LOST_AFTER_MS = 60_000
 
-const FOLDER = `dir=/var/lib/jarvis/steps/$1\n${DETACH}`
+const FOLDER = `dir=/var/lib/jarvis/steps/$1\n${RUN_CONTROL}`
 
 /**
  * Arguments: name, hash, seconds, user. Standard input: the answers, a line with the mark, the script.
@@ -45,17 +45,15 @@ const FOLDER = `dir=/var/lib/jarvis/steps/$1\n${DETACH}`
  */
 const START = `# jarvis: start a script
 set -e; umask 077; ${FOLDER}
-if is_running && [ ! -e "$dir/exit" ]; then
-  [ "$(cat "$dir/hash")" = "$2" ] && exit 0
-  kill -TERM "$(cat "$dir/child")" 2>/dev/null || :
-fi
+if goes_on && [ "$(cat "$dir/hash")" = "$2" ]; then exit 0; fi
+end_run TERM
 rm -rf "$dir"; mkdir -p "$dir"; printf %s "$2" >"$dir/hash"
 cat >"$dir/input"
 sed '/^=== script ===$/,$d' "$dir/input" >"$dir/answers"
 sed '0,/^=== script ===$/d' "$dir/input" >"$dir/script"
 rm "$dir/input"
 [ "$4" = root ] || { chown "$4" "$dir/script"; chmod 711 /var/lib/jarvis /var/lib/jarvis/steps "$dir"; }
-cat >"$dir/go" <<'GO'
+start_run "$dir" "$3" "$4" <<'GO'
 cd "$1"
 {
   if [ "$3" = root ]; then set -- "$1" "$2" env HOME=/root
@@ -81,15 +79,13 @@ cd "$1"
   done
   cat >/dev/null; : >drained
 }
-GO
-detach sh "$dir/go" "$dir" "$3" "$4"
-echo $! >"$dir/pid"`
+GO`
 
 /** Arguments: name, offset. Waits up to 5 s for news. */
 const READ = `# jarvis: read a script
 ${FOLDER}
 i=0
-while [ $i -lt 25 ] && [ ! -e "$dir/exit" ] && is_running &&
+while [ $i -lt 25 ] && goes_on &&
   [ "$(stat -c %s "$dir/output" 2>/dev/null || echo 0)" -le "$2" ]; do sleep 0.2; i=$((i+1)); done
 state=$(print_state)
 echo "$state,$(cat "$dir/hash" 2>/dev/null)"
@@ -103,7 +99,7 @@ echo "$state,$(cat "$dir/hash" 2>/dev/null)"
 
 const CANCEL = `# jarvis: cancel a script
 ${FOLDER}
-is_running && kill -TERM "$(cat "$dir/child")"; :`
+end_run TERM`
 
 const readScript = async (
   shell: GuestShell,
