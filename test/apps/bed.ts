@@ -6,7 +6,8 @@ import { join } from 'node:path'
 import { messageOf } from '../../lib/base/errors.ts'
 import { playBootEdits } from './boot-edits.ts'
 import { BED, type Container, createContainer } from './container.ts'
-import { playDry } from './dry-run.ts'
+import { surveyFiles } from './damage/survey.ts'
+import { playDry, tryDamage } from './dry-run.ts'
 import { REAL_NODE } from './guest-files.ts'
 import { type Plan, type Report, type Result, toResult } from './plan.ts'
 import { playFault } from './play.ts'
@@ -68,6 +69,9 @@ const work = async ({ job, guests, hosts }: Plan): Promise<Result> => {
   onStarted()
   if (job.is === 'boot') return playBootEdits(containers[0]!, job.edits)
   if (job.is === 'dry') return playDry(job.fault, containers)
+  if (job.is === 'try') return tryDamage(job.fault, containers)
+  if (job.is === 'survey')
+    return { ...toResult([]), files: await surveyFiles(job.application, containers) }
   if (job.is === 'setup') await setUp(containers, job.saveTo)
   return toResult([])
 }

@@ -186,6 +186,8 @@ export const createContainer = (vmid: number, guest: BedGuest) => {
     grow,
     start,
     stop,
+    /** The first process of the guest, as the bed sees it. */
+    readPid: (): number | undefined => running?.pid,
     isRunning: (): boolean => running !== undefined || isRebooting,
     run: (script: string, limitS: number): Promise<Ran> => runInGuest(vmid, script, limitS),
     waitForBoot: (): Promise<Ran> =>

@@ -6,8 +6,16 @@ import { type Result, toResult } from './plan.ts'
 import { createSteps } from './steps.ts'
 
 const BREAKS_WITHIN_S = 60
+/** On a busy machine, the slowest application needs a minute to start. */
+const DAMAGE_LASTS_S = 90
 
-export const playDry = async (fault: Fault, containers: Container[]): Promise<Result> => {
+/** Returns whether the proof gives the wanted result within so many seconds of the break. */
+const breakAndProve = async (
+  fault: Fault,
+  containers: Container[],
+  isOk: boolean,
+  withinS: number,
+): Promise<boolean> => {
   const steps = createSteps(fault, containers, async ({ reboot }, container) => {
     if (!reboot) return
     await container.stop()
@@ -20,11 +28,23 @@ export const playDry = async (fault: Fault, containers: Container[]): Promise<Re
   await steps.run('before')
   await steps.waitForProof()
   await steps.run('break')
-  const recovers = ['silent', 'left-alone', 'meant'].includes(fault.want)
-  const end = performance.now() + 1000 * (recovers ? fault.withinS : BREAKS_WITHIN_S)
+  const end = performance.now() + 1000 * withinS
   while (performance.now() < end) {
     await sleep(3000)
-    if ((await steps.prove()).ok === recovers) return toResult([])
+    if ((await steps.prove()).ok === isOk) return true
   }
+  return false
+}
+
+export const playDry = async (fault: Fault, containers: Container[]): Promise<Result> => {
+  const recovers = ['silent', 'left-alone', 'meant'].includes(fault.want)
+  const withinS = recovers ? fault.withinS : BREAKS_WITHIN_S
+  if (await breakAndProve(fault, containers, recovers, withinS)) return toResult([])
   return toResult([`The proof still ${recovers ? 'fails' : 'passes'} after the break.`])
 }
+
+/** The result is right if the application stays down. */
+export const tryDamage = async (fault: Fault, containers: Container[]): Promise<Result> =>
+  toResult(
+    (await breakAndProve(fault, containers, true, DAMAGE_LASTS_S)) ? ['It is harmless.'] : [],
+  )

@@ -26,7 +26,7 @@ const step = z
     `A step has exactly one of ${KINDS.join(', ')}`,
   )
 
-const steps = z.preprocess(
+export const steps = z.preprocess(
   (value) => {
     if (value === null || value === '') return []
     return typeof value === 'string' ? [{ run: value }] : value
@@ -76,14 +76,18 @@ const schema = z.strictObject({
 export type Step = z.infer<typeof step>
 export type Fault = z.infer<typeof schema> & { name: string; isAway?: boolean }
 
+export const parseFile = <T>(shape: z.ZodType<T>, text: string): T => {
+  const { data, error } = shape.safeParse(parse(text))
+  if (!error) return data
+  throw new Error(
+    error.issues
+      .map(({ path, message }) => `${path.join('.') || 'The file'}: ${message}.`)
+      .join(' '),
+  )
+}
+
 export const parseFault = (name: string, text: string, all: GuestFile[]): Fault => {
-  const { data, error } = schema.safeParse(parse(text))
-  if (error)
-    throw new Error(
-      error.issues
-        .map(({ path, message }) => `${path.join('.') || 'The file'}: ${message}.`)
-        .join(' '),
-    )
+  const data = parseFile(schema, text)
   const named = [
     ...[...data.before, ...data.break, ...data.proof].map((one) => one.in),
     ...data.untouched.map((one) => /^(.*)\//.exec(one)?.[1]),

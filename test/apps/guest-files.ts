@@ -5,6 +5,7 @@ import { join } from 'node:path'
 
 export type GuestFile = {
   name: string
+  folder: string
   address: string
   install: string
   setup: string
@@ -30,6 +31,7 @@ const readGuest = (folder: string, name: string): GuestFile => {
   const [high = 0, low = 0] = Buffer.from(hash(name), 'hex')
   return {
     name,
+    folder,
     address: `10.88.${1 + (high % 254)}.${1 + (low % 254)}`,
     install: read('install.sh') || ':',
     setup,

@@ -1,5 +1,6 @@
 /** What the runner and the process in a bed tell each other. */
 import type { BootEdit } from './boot-edits.ts'
+import type { Application } from './damage/applications.ts'
 import type { Fault } from './fault-files.ts'
 import type { GuestFile } from './guest-files.ts'
 
@@ -10,6 +11,8 @@ export type Job =
   | { is: 'setup'; saveTo: string }
   | { is: 'up' }
   | { is: 'boot'; edits: BootEdit[] }
+  | { is: 'survey'; application: Application }
+  | { is: 'try'; fault: Fault }
   | {
       is: 'dry' | 'play'
       fault: Fault
@@ -28,6 +31,8 @@ export type Result = {
   falselyResolved: boolean
   /** What the model would have cost. */
   usd?: number
+  /** The files that a surveyed application opens. */
+  files?: string[]
   /** The reasons for which the run is wrong. */
   why: string[]
 }

@@ -12,6 +12,7 @@ import { noContainers } from '../support/containers.ts'
 import { installPackages } from '../support/packages.ts'
 import type { BootEdit } from './boot-edits.ts'
 import { bundleBed, OUTPUT } from './bundle.ts'
+import { makeFaults } from './damage/make-faults.ts'
 import { type Fault, readFaults } from './fault-files.ts'
 import { addNeeded, formatHosts, REAL_NODE, readGuests } from './guest-files.ts'
 import { prepareGuests } from './layers.ts'
@@ -23,6 +24,8 @@ const BEDS_PER_CORE = 7
 
 const OPTIONS = {
   faults: { type: 'string' },
+  damage: { type: 'string' },
+  count: { type: 'string', default: '60' },
   model: { type: 'string' },
   jobs: { type: 'string' },
   keep: { type: 'boolean', default: false },
@@ -49,14 +52,17 @@ const limitTo = (most: number) => {
   }
 }
 
-const countJobs = (given: string | undefined): number => {
-  if (given === undefined)
-    return Math.max(
-      1,
-      Math.min(availableParallelism() * BEDS_PER_CORE, Math.floor(totalmem() / BYTES_PER_BED)),
-    )
-  if (!/^[1-9]\d*$/.test(given)) throw new Error('--jobs takes a whole number from 1.')
+const readWhole = (option: string, given: string): number => {
+  if (!/^[1-9]\d{0,8}$/.test(given)) throw new Error(`--${option} takes a whole number from 1.`)
   return Number(given)
+}
+
+const countJobs = (given: string | undefined): number => {
+  if (given !== undefined) return readWhole('jobs', given)
+  return Math.max(
+    1,
+    Math.min(availableParallelism() * BEDS_PER_CORE, Math.floor(totalmem() / BYTES_PER_BED)),
+  )
 }
 
 /** Only a fault that ends by buttons, or that its owner meant, tells anything about an owner who presses none. */
@@ -75,12 +81,15 @@ const main = async (): Promise<void> => {
     ? resolve(process.env.INIT_CWD ?? '', values.faults)
     : join(import.meta.dirname, 'faults')
   const all = readGuests([join(import.meta.dirname, 'guests'), join(folder, 'guests')])
-  const read = values.up || values.boot ? [] : readFaults(folder, words, all)
-  const faults = values.away ? read.flatMap(leaveUnanswered) : read
+  const damage =
+    values.damage === undefined
+      ? undefined
+      : { seed: readWhole('damage', values.damage), count: readWhole('count', values.count) }
+  const written = values.up || values.boot || damage ? [] : readFaults(folder, words, all)
   const asJob = limitTo(countJobs(values.jobs))
   const asStart = limitTo(availableParallelism())
   if (values.up && words.length === 0) throw new Error('--up needs the names of guests.')
-  installPackages(['test/apps/run.ts'])
+  installPackages(['test/apps/run.ts', ...(damage ? ['test/apps/damage/survey.ts'] : [])])
   const obstacle = noContainers()
   if (obstacle) throw new Error(obstacle)
   const bundle = await bundleBed(!values.up && !values.dry && !values.boot)
@@ -114,6 +123,11 @@ const main = async (): Promise<void> => {
   }
 
   const print = values.json ? console.error : console.log
+  const runJob = (names: string[], job: Job): Promise<Result> =>
+    asJob(async () => (await asStart(() => start(names, job))).result)
+  const read = damage ? await makeFaults({ ...damage, words, all, runJob, print }) : written
+  if (damage && values.dry) return
+  const faults = values.away ? read.flatMap(leaveUnanswered) : read
   const traces = join(OUTPUT, 'traces')
   mkdirSync(traces, { recursive: true })
   const play = async (fault: Fault): Promise<Run> => {
@@ -126,17 +140,14 @@ const main = async (): Promise<void> => {
       mcp: values.mcp,
       answers: values.model && resolve(process.env.INIT_CWD ?? '', values.model),
     }
-    const result = await asStart(() => start(fault.guests, job)).then(
-      (bed) => bed.result,
-      (error) => toResult([messageOf(error)]),
-    )
+    const result = await runJob(fault.guests, job).catch((error) => toResult([messageOf(error)]))
     const run = { name: fault.name, ...result }
     print(formatRun(run))
     return run
   }
   // An installation would take the CPU from beds that run. Each fault reports a failure of its own guests.
   await Promise.allSettled(faults.map((fault) => asStart(() => prepare(fault.guests))))
-  const runs = await Promise.all(faults.map((fault) => asJob(() => play(fault))))
+  const runs = await Promise.all(faults.map(play))
   const wrong = runs.filter(({ right }) => !right).length
   if (!values.dry)
     print(

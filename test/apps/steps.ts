@@ -11,7 +11,11 @@ const STEP_LIMIT_S = 600
 const PROOF_LIMIT_S = 20
 const HEALTHY_WITHIN_MS = 240_000
 
-export const createSteps = (fault: Fault, containers: Container[], act: Act) => {
+export const createSteps = (
+  fault: Pick<Fault, 'guests' | 'before' | 'break' | 'proof'>,
+  containers: Container[],
+  act: Act,
+) => {
   const runAll = async (steps: Step[], limitS: number): Promise<Ran> => {
     for (const step of steps) {
       const container = containers.find(({ guest }) => guest.name === (step.in ?? fault.guests[0]))!

@@ -56,6 +56,7 @@ const needs: Need[] = [
     wantedBy: BOOTS,
   },
   { path: '/usr/bin/systemd-nspawn', pack: 'systemd-container', wantedBy: /test\/package/ },
+  { path: '/usr/bin/strace', pack: 'strace', wantedBy: /test\/apps\/damage\/survey\.ts/ },
   { path: '/usr/bin/tcpdump', pack: 'tcpdump', wantedBy: /test\/docker\/run/ },
   { path: '/bin/ip', pack: 'iproute2', wantedBy: BOOTS },
   {
