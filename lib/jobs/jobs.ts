@@ -228,21 +228,6 @@ export const createJobs = (options: JobsOptions): Jobs => {
       ? 'It is from a restored backup of Jarvis. Start it anew.'
       : kindOf(job)?.whyNotContinued?.(job, by)
 
-  const requireRepeatable = (job: Job, from: string): void => {
-    const first = job.steps.findIndex(({ name }) => name === from)
-    const kept = kindOf(job)
-      ?.steps(job.input)
-      .find(
-        (step, i) => step.keepsFormerState && i >= first && job.steps[i + 1]?.state !== 'waiting',
-      )
-    if (kept)
-      throw new AppError(
-        'conflict',
-        `The step ${kept.title ?? kept.name} has kept the state from before the change, which a second run would replace.`,
-        { next: 'Try again from a later step.' },
-      )
-  }
-
   /** Reopens an ended job after `prepare` has changed its steps. */
   const reopen = (
     id: number,
@@ -364,11 +349,15 @@ export const createJobs = (options: JobsOptions): Jobs => {
     canSkip: (job) => failedStep(job)?.canSkip === true,
     retry: (id, by, from) =>
       reopen(id, by, 'retry', (job) => {
-        const step = from
-          ? withTitles(job).steps.find((s) => s.name === from || s.title === from)
-          : job.steps.find((s) => s.state !== 'done' && s.state !== 'skipped')
+        const { steps } = withTitles(job)
+        const next = steps.find((s) => s.state !== 'done' && s.state !== 'skipped')
+        const step = from ? steps.find((s) => s.name === from || s.title === from) : next
         if (!step) throw new AppError('not-found', `${job.title} has no such step to try again.`)
-        requireRepeatable(job, step.name)
+        if (next && step !== next && kindOf(job)?.onlyResumes)
+          throw new AppError(
+            'conflict',
+            `${job.title} can only go on with the step ${next.title ?? next.name}, because each step relies on what the earlier ones have found.`,
+          )
         store.resetFrom(id, step.name)
       }),
     retryWith(id, by, input, position) {

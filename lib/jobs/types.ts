@@ -61,8 +61,6 @@ export type JobStep<Input> = {
   isOpenEnded?: boolean | undefined
   /** A person may skip it after it failed. */
   canSkip?: boolean | undefined
-  /** It keeps the state from before a change, so it never runs again once the next step has begun. */
-  keepsFormerState?: boolean
 }
 
 export type JobKind<Input = never> = {
@@ -89,6 +87,8 @@ export type JobKind<Input = never> = {
   followUp?(job: Job): FollowUp | undefined
   /** Whether another incident tells of this failure, so that the job needs no attention of its own. */
   reportsItself?(job: Job, code?: OutcomeCode): boolean
+  /** A retry begins where it has stopped, because a repeated step would forget the former state or a rollback. */
+  onlyResumes?: boolean
   /** Why a job that has ended must not go on, as a sentence; undefined if it may. */
   whyNotContinued?(job: Job, by: JobRequester): string | undefined
   /** Called once for each end, also after a retry. `code`: that of the error that ended it. */

@@ -347,7 +347,6 @@ export const runTrials = <Input>(
     ...repeatable(stage, (step) =>
       perform({ ...locate(step.job, trial), step: narrow(step, trial.steps) }, trial, stage),
     ),
-    keepsFormerState: stage === KEEP,
     ...trial.steps[stage],
   })
   return {

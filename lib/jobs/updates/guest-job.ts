@@ -30,6 +30,7 @@ export const guestUpdateJob = (services: UpdateServices): JobKind<GuestsInput> =
       }),
     isPatient: true,
     continuesAfterAbsence: true,
+    onlyResumes: true,
     whyNotContinued: whyNotResumed(services),
     reportsItself: isToldBySchedule,
     onEnd({ input, state }) {

@@ -93,10 +93,7 @@ const stepsOf = (
   ]
   const leaving = stage(STEPS.leave, (step) => leave(site(), step, update, silence(step)))
   const rebooting = [
-    {
-      ...stage(STEPS.reboot, (step) => reboot(site(), step, update, silence(step))),
-      keepsFormerState: true,
-    },
+    stage(STEPS.reboot, (step) => reboot(site(), step, update, silence(step))),
     stage(STEPS.back, async (step) => {
       const back = await bringBack(site(), step, update, silence(step))
       const { kernel } = await site().proxmox.nodes.status(node)
@@ -135,6 +132,7 @@ export const nodeUpdateJob = (services: JobServices): JobKind<NodesInput> =>
     isPatient: true,
     continuesAfterAbsence: true,
     windUp: (context) => windUpNodes(services.siteOf(context.input.site), context),
+    onlyResumes: true,
     whyNotContinued: (job, by) =>
       job.steps.some(({ name, state }) => state === 'failed' && name.startsWith('Reboot '))
         ? 'It would reboot the node again. Look at the node, and start its guests yourself.'

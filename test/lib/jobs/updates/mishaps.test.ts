@@ -42,8 +42,20 @@ test('an installed update is not tried again from a step that would replace its 
   const job = await t.ended(await t.runUntil('Check after', ...UPDATE, cancel))
   const [id, by] = [job.id, { ...job.by, scope: 'admin' }]
   for (const from of ['Download', 'Snapshot'])
-    assert.throws(() => jobs.retry(id, by, from), /Snapshot has kept the state from before/)
+    assert.throws(() => jobs.retry(id, by, from), /only go on with the step Check after/)
   assert.is((await t.ended(jobs.retry(id, by, 'Check after').id)).state, 'done')
+})
+
+test('an update that was rolled back is not checked again, which would call it a success', async () => {
+  const t = await open()
+  t.publish('2')
+  t.breakUpdate()
+  const { jobs } = t.scene.jarvis
+  const cancel = () => jobs.open().map(({ id, by }) => jobs.cancel(id, by))
+  const { id, by } = await t.ended(await t.runUntil('Result', ...UPDATE, cancel))
+  const admin = { ...by, scope: 'admin' }
+  assert.throws(() => jobs.retry(id, admin, 'Check after'), /only go on with the step Result/)
+  assert.match((await t.ended(jobs.retry(id, admin).id)).text, 'is rolled back')
 })
 
 test.run()

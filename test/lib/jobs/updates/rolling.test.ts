@@ -57,7 +57,7 @@ test('a retry does not reboot a node twice, which would forget the guests that r
   const job = await s.ended(await s.runUntil('Bring its', 'node_update', MIGRATING, cancel))
   assert.throws(
     () => jobs.retry(job.id, { ...job.by, scope: 'admin' }, 'Reboot'),
-    /Reboot has kept the state from before/,
+    /only go on with the step Bring its/,
   )
 })
 
