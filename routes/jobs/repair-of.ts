@@ -17,12 +17,14 @@ import type { RepairProgress } from '../../views/panels/types.ts'
 import type { RouteServices } from '../context.ts'
 import { listUndoButtons } from './undo-buttons.ts'
 
-/** A change that is approved after a newer one in its guest has a job of its own, which holds its way back. */
+/** Returns the job of the latest change. That is one of its own after an earlier change of the repair, or a newer one in the guest. */
 const findWork = ({ jobs, tools }: RouteServices, job: Job): Job => {
-  if (!isRepair(job) || job.outer) return job
-  const step = job.steps[inputOf(job).steps.findIndex(joinsRepair)]
-  const action = step && tools.action(actionOf(jobs.saved(job.id, step.name)) ?? 0)
-  return jobs.find(action?.job ?? 0) ?? job
+  if (!isRepair(job)) return job
+  const joins = inputOf(job).steps.map(joinsRepair)
+  const works = asOuter(job)
+    .steps.filter((_, index) => joins[index])
+    .flatMap(({ name }) => tools.action(actionOf(jobs.saved(job.id, name)) ?? 0)?.job ?? [])
+  return jobs.find(works.at(-1) ?? 0) ?? job
 }
 
 export const readCourse = (app: RouteServices, job: Job, reader: Requester): JobCourse => ({

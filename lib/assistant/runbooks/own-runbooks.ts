@@ -22,7 +22,6 @@ import type { ToolStep } from '../../incidents/repairs/plan.ts'
 import { toolNamed, tools } from '../../tools/registry.ts'
 import { siteOfArgs } from '../../tools/site-arguments.ts'
 import { explainFormerWords, explainRemovedTool } from './removed-names.ts'
-import { joinsRepair } from './tool-step.ts'
 import type { Runbook, RunbookScene } from './types.ts'
 
 export type OwnRunbook = {
@@ -70,7 +69,7 @@ export const readOwnRunbook = (name: string, text: string): OwnRunbook => {
   if (!settings) return { name, mistakes: found }
   const { title, problem, object, contains, overWithin } = settings
   const steps = settings.steps.map((step, i) => fittedStep(step, ['steps', i, 'args'], yaml))
-  const mistakes = steps.flatMap((step, i) => mistakeIn(step, steps.slice(0, i), yaml))
+  const mistakes = steps.flatMap((step, i) => mistakeIn(step, ['steps', i], yaml))
   const reworded = contains && explainFormerWords(problem, contains)
   if (reworded)
     mistakes.unshift({ line: yaml.where(['contains']), path: 'contains', text: reworded })
@@ -118,11 +117,10 @@ const fittedStep = (step: ToolStep, path: Path, yaml: YamlText): ToolStep => {
   }
 }
 
-/** Checks that the tool exists, changes something, can follow the `earlier` steps, and takes these arguments. */
-const mistakeIn = (step: ToolStep, earlier: ToolStep[], yaml: YamlText): Mistake[] => {
-  const { tool: name, args } = step
+/** Whether the tool exists, changes something, and takes these arguments. */
+const mistakeIn = ({ tool: name, args }: ToolStep, path: Path, yaml: YamlText): Mistake[] => {
   const at = (key: string, text: string): Mistake[] => {
-    const place = ['steps', earlier.length, key]
+    const place = [...path, key]
     return [{ line: yaml.where(place), path: place.map(String).join('.'), text }]
   }
   const tool = toolNamed(name)
@@ -134,12 +132,6 @@ const mistakeIn = (step: ToolStep, earlier: ToolStep[], yaml: YamlText): Mistake
     )
   if (tool.kind === 'read') return at('tool', 'only reads, so it mends nothing')
   if (tool.kind === 'forward') return at('tool', 'starts a runbook, so it cannot be a step of one')
-  const first = joinsRepair(step) && earlier.find(joinsRepair)
-  if (first)
-    return at(
-      'tool',
-      `cannot follow ${first.tool}, because a runbook may have only one revert, edit, script, restore or similar job; remove one of them`,
-    )
   try {
     tool.parse(args)
     return []

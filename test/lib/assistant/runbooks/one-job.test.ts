@@ -170,6 +170,30 @@ test('the steps behind the change find the guest free, and Undo stays', async ()
   assert.match(await alice.read(paths.job(job().id)), paths.jobAction(job().id, 'undo'))
 })
 
+test('a second change of a runbook gets a job of its own, whose Undo is on the page of the repair', async () => {
+  const edit = (passage: string, replacement: string) => ({
+    tool: 'guest_file_edit',
+    args: { vmid: 303, path, passage, replacement },
+  })
+  const { stage, alice, job, approve, until, end, listNew, text } = await startRepair([
+    edit('timeuot', 'timeout'),
+    edit('timeout: 30', 'timeout: 60'),
+  ])
+  await approve()
+  await until(() => asWork(job()).state === 'done')
+  assert.is(stage.jobs.openOn('guest/303'), undefined)
+  await until(() => job().steps.some(({ state, approval }) => state === 'running' && approval))
+  await approve()
+  await end()
+  assert.equal(
+    listNew().map(({ state }) => state),
+    ['done', 'done'],
+  )
+  assert.match(text(), 'timeout: 60')
+  const undo = paths.jobAction(listNew()[0].id, 'undo')
+  assert.match(await alice.read(paths.job(job().id)), undo)
+})
+
 test('the page of a repair has the Undo of a change that was approved after a newer one', async () => {
   const { stage, alice, until, job, approve, end, listNew } = await startRepair()
   void approveCall(stage, RESTART.tool, RESTART.args)

@@ -14,10 +14,6 @@ steps:
     args: { vmid: 303 }
 `
 
-const RESTORE = `  - tool: guest_restore_over
-    args: { vmid: 303 }
-`
-
 const own = suite<{ jarvis: TestJarvis }>('own runbooks')
 own.before(async (t) => {
   t.jarvis = await openTestJarvis({ probes: 'all' })
@@ -33,12 +29,6 @@ const broken: [name: string, text: string, line: number, says: string][] = [
   ['a tool that only reads', GOOD.replace('guest_start', 'guest_status'), 5, 'only reads'],
   ['a wrong argument', GOOD.replace('vmid: 303', 'vmid: tv'), 6, 'vmid'],
   ['an argument that approves', GOOD.replace('vmid: 303', 'vmid: 303, force: true'), 6, 'force'],
-  [
-    'a second step with a job',
-    `${GOOD}${RESTORE}${RESTORE}`,
-    9,
-    'cannot follow guest_restore_over',
-  ],
   ['no steps', GOOD.replace(/steps:[\s\S]*/, 'steps: []\n'), 4, 'steps'],
   ['a title that is too long', GOOD.replace('by hand', 'x'.repeat(99)), 1, 'title'],
 ]
