@@ -1,4 +1,5 @@
 /** `npm run bench -- idle`: the CPU time of an idle server with 30 proposed checks, beside another checkout. */
+import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { minutes } from '../lib/base/clock.ts'
@@ -7,11 +8,14 @@ import { measureChecks } from './load/checks.ts'
 import { buildBundle } from './load/installation.ts'
 
 const TARGET = 1.25
+/** Releases up to 0.6.0 have the checks outside the wing `cluster`. */
+const PROPOSALS = ['lib/cluster/checks/try-proposal.ts', 'lib/checks/try-proposal.ts']
 
 const measure = async (checkout: string): Promise<number> => {
-  const proposals = pathToFileURL(resolve(checkout, 'lib/cluster/checks/try-proposal.ts'))
+  const proposals = PROPOSALS.map((path) => resolve(checkout, path)).find(existsSync)
+  if (!proposals) throw new Error(`${checkout} is no checkout of Jarvis that proposes checks.`)
   // Releases up to 0.5.0 propose a check of every minute, and export no interval.
-  const { PROPOSED_EVERY_S: everySeconds = 60 } = await import(proposals.href)
+  const { PROPOSED_EVERY_S: everySeconds = 60 } = await import(pathToFileURL(proposals).href)
   const load = { count: 30, everySeconds, settleMs: minutes(3), ms: minutes(5), checkout }
   return (await measureChecks(load)).cpu
 }
