@@ -5,8 +5,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import * as assert from 'uvu/assert'
+import { systemClock } from '../../../lib/base/clock.ts'
 import { DETACH, RUN_CONTROL } from '../../../lib/cluster/detach.ts'
 import { detachedScript } from '../../../lib/jobs/steps/detached.ts'
+import { cancelScript, runScript } from '../../../lib/workspaces/environments/build/guest-script.ts'
 import { suiteNeeding } from '../../support/requirements.ts'
 import { until } from '../../support/until.ts'
 
@@ -69,6 +71,30 @@ test('a build that an earlier release has started is ended by its child, and sti
 detach sh "$dir/go" "$dir"; echo $! >run/pid`)
   await until(() => sh('[ -e run/begun ] && cat run/child; :'))
   assert.is(await control('end_run TERM; print_state'), 'exit 143\n')
+})
+
+test('the retry of a cancelled build starts anew, although the former run is slow to end', async () => {
+  const here = (await sh('pwd')).trim()
+  const shell = {
+    async exec(_host: string, [, , script, ...args]: string[], { input = '' }) {
+      const call = promisify(execFile)('sh', ['-c', script.replaceAll('/var/lib', here), ...args])
+      call.child.stdin.on('error', () => {}).end(input)
+      return { code: 0, bytes: Buffer.from((await call).stdout) }
+    },
+  }
+  const text = `cd ${here}; [ ! -e begun ] || exit 0
+trap ': >signalled' TERM; : >begun; while :; do tail -f /dev/null & wait; done`
+  const run = () =>
+    runScript(
+      { name: 'slow', hash: 'same', text, user: 'root', timeoutMs: 60_000 },
+      { shell, host: '', clock: systemClock, signal: new AbortController().signal, onOutput() {} },
+    )
+  const first = run().catch(() => undefined)
+  await until(() => sh('ls begun 2>/dev/null; :'))
+  const cancelled = cancelScript(shell, '', 'slow').catch(() => undefined)
+  await until(() => sh('ls signalled 2>/dev/null; :'))
+  assert.is(await run(), 0)
+  await Promise.all([first, cancelled])
 })
 
 test.run()

@@ -97,8 +97,10 @@ echo "$state,$(cat "$dir/hash" 2>/dev/null)"
   }
 } 2>/dev/null | tail -c "+$(($2+1))" 2>/dev/null | dd bs=64k count=${PIECE} iflag=count_bytes,fullblock status=none`
 
+/** A job does not wait for the end of its cancelled run, so the hash goes, or a retry would follow that run. */
 const CANCEL = `# jarvis: cancel a script
 ${FOLDER}
+! goes_on || rm -f "$dir/hash"
 end_run TERM`
 
 const readScript = async (
