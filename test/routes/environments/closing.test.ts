@@ -298,6 +298,19 @@ test('ports that may well be closed are not called open, although their closing 
   assert.match(JSON.stringify(warningOf('unsure')), /may be open around.*could not close it again/)
 })
 
+test('the readings go on after a failed closing, and find out whether the ports are open', async () => {
+  const faults = { hasBrokenNft: true, nodeLacksNft: true, lacksDns: true }
+  for (const name of ['intact', 'bare']) await buildServing(name)
+  Object.assign(guestOf('intact'), faults)
+  Object.assign(guestOf('bare'), faults, { hasLostRules: true })
+  await stage.pass(minutes(20), () => [warningOf('intact'), warningOf('bare')].every(Boolean))
+  for (const name of ['intact', 'bare']) guestOf(name).hasBrokenNft = false
+  await stage.pass(minutes(30), () => statusOf('bare') === 'stopped' && !warningOf('intact'))
+  assert.equal([statusOf('intact'), statusOf('bare')], ['running', 'stopped'])
+  assert.equal(settingsOf('intact').closed_ports, { 3000: 'login' })
+  assert.is(warningOf('intact'), undefined)
+})
+
 test('a reset does not take lost rules for the request to open the ports', async () => {
   await buildServing('flushed')
   put('flushed', serving('none'))

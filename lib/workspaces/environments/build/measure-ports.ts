@@ -1,7 +1,8 @@
 /** Compares the recorded ports with the rules that are loaded, because a restore, a rollback or a flush can take those away. */
 import { AppError, toAppError } from '../../../base/errors.ts'
 import { hasEnded, runOn } from '../../../cluster/machine.ts'
-import { buildPortReading } from '../services/closed-ports.ts'
+import type { ClosedPorts } from '../files/schema.ts'
+import { buildPortReading, findPortsToClose, hasClosedPorts } from '../services/closed-ports.ts'
 import { findContainer } from './find-container.ts'
 import { type BuildServices, hostNameOf } from './services.ts'
 import type { Environment } from './store.ts'
@@ -10,8 +11,12 @@ import type { Environment } from './store.ts'
 const [DISTRUST_AFTER, DISTRUST_EVERY] = [10, 360]
 
 /** A restored container may have another address or host key, so its node is the second way in. */
-const readPorts = async (services: BuildServices, environment: Environment): Promise<string> => {
-  const call = buildPortReading(environment.settings.closed_ports ?? {})
+const readPorts = async (
+  services: BuildServices,
+  environment: Environment,
+  ports: ClosedPorts,
+): Promise<string> => {
+  const call = buildPortReading(ports)
   const { script, args, timeoutMs } = call
   const direct = await services.shell
     .exec(hostNameOf(environment), ['sh', '-c', script, 'sh', ...args], { timeoutMs })
@@ -24,8 +29,9 @@ const readPorts = async (services: BuildServices, environment: Environment): Pro
 }
 
 /**
- * The result empties the record unless the loaded rules are those of Jarvis, and throws if it cannot read them. A job may
- * change the rules during a reading, so `findEndedJob` gives the id of the newest job, or undefined while one is open.
+ * The result empties the record unless the loaded rules are those of Jarvis, fills an empty one if they are, and throws if
+ * it cannot read them. A job may change the rules during a reading, so `findEndedJob` gives the id of the newest job, or
+ * undefined while one is open.
  */
 export const createPortMeasure = (
   services: BuildServices,
@@ -44,10 +50,12 @@ export const createPortMeasure = (
   }
 
   return async (environment) => {
-    const { id, whyPortsUnread } = environment
+    const { id, settings, whyPortsUnread } = environment
     const job = findEndedJob(environment)
     if (job === undefined) return
-    const output = await readPorts(services, environment).catch((thrown) => {
+    const isRecorded = hasClosedPorts(settings)
+    const ports = (isRecorded ? settings.closed_ports : findPortsToClose(settings.services)) ?? {}
+    const output = await readPorts(services, environment, ports).catch((thrown) => {
       if (findEndedJob(environment) === job) countFailure(environment, thrown)
       throw thrown
     })
@@ -55,5 +63,6 @@ export const createPortMeasure = (
     failures.delete(id)
     if (whyPortsUnread !== undefined) store.change(id, { whyPortsUnread: undefined })
     if (output.split('\n').includes('open')) store.setClosedPorts(id, {})
+    else if (!isRecorded) store.setClosedPorts(id, ports)
   }
 }

@@ -36,6 +36,10 @@ export const listFailedTries = ({ id }: Environment, jobs: readonly Job[]): Job[
   return success < 0 ? own : own.slice(0, success)
 }
 
+/** Failed readings empty the record, and only a reading can end that doubt if the closing fails or is not allowed. */
+const mayHaveRules = ({ settings, whyPortsUnread }: Environment): boolean =>
+  hasClosedPorts(settings) || (whyPortsUnread !== undefined && listOpenPorts(settings).length > 0)
+
 export type ClosingOptions = {
   clock: Clock
   log: Log
@@ -45,7 +49,7 @@ export type ClosingOptions = {
   isRunning(environment: Environment): boolean
   /** A shutdown would end a terminal, an agent or a connection. Throws if the container does not tell. */
   isInUse(environment: Environment): Promise<boolean>
-  /** Reads the loaded rules, and empties the record unless they are those of Jarvis. */
+  /** Reads the loaded rules, and records their ports as closed only if they are those of Jarvis. */
   measure(environment: Environment): Promise<void>
   jobsOf(environment: Environment): readonly Job[]
 }
@@ -103,7 +107,7 @@ export const createClosing = (options: ClosingOptions): Closing => {
   }
 
   const measureAll = (): Promise<unknown> => {
-    const running = list().filter((one) => hasClosedPorts(one.settings) && isRunning(one))
+    const running = list().filter((one) => mayHaveRules(one) && isRunning(one))
     const logFailure = (name: string, thrown: unknown): void =>
       log.debug('environments: cannot read ports', { name, reason: errorText(toAppError(thrown)) })
     return Promise.all(
