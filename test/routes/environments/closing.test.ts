@@ -311,6 +311,21 @@ test('the readings go on after a failed closing, and find out whether the ports 
   assert.is(warningOf('intact'), undefined)
 })
 
+test('the advice after a shutdown also works if the rules were lost', async () => {
+  await buildServing('advised')
+  Object.assign(guestOf('advised'), { hasLostRules: true, nodeLacksNft: true, lacksDns: true })
+  const findMessage = () => told.find(({ subject }) => subject === 'Jarvis has shut down advised')
+  await stage.pass(minutes(40), () => findMessage() !== undefined)
+  put('advised', serving('none'))
+  await stage.pass(minutes(2))
+  const request = { tool: 'environment_start', args: { name: 'advised' }, caller: person }
+  assert.match(JSON.stringify(await during(stage.tools.dryRun(request))), 'Apply its file')
+  assert.match(findMessage().text, /"expose: none" in its file, and press Apply/)
+  await finish('environment_apply', 'advised')
+  await stage.pass(minutes(40))
+  assert.equal([statusOf('advised'), warningOf('advised')], ['running', undefined])
+})
+
 test('a reset does not take lost rules for the request to open the ports', async () => {
   await buildServing('flushed')
   put('flushed', serving('none'))

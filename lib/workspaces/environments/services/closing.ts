@@ -145,7 +145,7 @@ const describeShutdown = ({ name, settings }: Environment, { text }: Job): Alert
   text: [
     `It could be reached around its login, and Jarvis could not close ${describePorts(listOpenPorts(settings))}.`,
     text && withStop(text),
-    'Its files stay, and Jarvis keeps trying. To run it with open ports, give its services "expose: none" in its file, and start it.',
+    'Its files stay, and Jarvis keeps trying. To run it with open ports, give its services "expose: none" in its file, and press Apply.',
   ]
     .filter(Boolean)
     .join(' '),
