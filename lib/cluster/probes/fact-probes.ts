@@ -4,9 +4,10 @@ import { toAppError } from '../../base/errors.ts'
 import type { DiskHealth, HealthApi } from '../proxmox/health.ts'
 import { type OwnProbe, runProbe, type SshAccess } from './command.ts'
 import { connectedBridges } from './commands/bridges.ts'
-import { findNameInApi } from './commands/failed-units.ts'
+import { findNameInApi, followFailedUnits } from './commands/failed-units.ts'
 import { smart } from './commands/smart.ts'
 import { FOLLOWED_MS, followMounts, hasFailedMount, isMountUnit } from './follow-mounts.ts'
+import { confirmRecoveries } from './recovered-units.ts'
 import type { createProbeResults, ProbeResults } from './results.ts'
 import type { Probe } from './scheduler.ts'
 import { clusterTopics, nodeTopics, type ProbeTiming, sharedCommands } from './topics.ts'
@@ -14,7 +15,7 @@ import { createPoolReader, isSuspended } from './zfs-pools.ts'
 
 export type FactProbesOptions = {
   health: HealthApi
-  clock: Pick<Clock, 'now'>
+  clock: Clock
   /** Without it, nothing is read by commands. */
   ssh?: SshAccess | undefined
   /** Commands beside the shared ones. */
@@ -54,9 +55,12 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
     const isAwaited = (units: ReturnType<typeof unitsOn>) =>
       units && !units.isKnown && !units.failure
     const nodes = () => online().filter((node) => !isAwaited(unitsOn(node)))
+    const askApi = confirmRecoveries(clock, (node) =>
+      health.node.failedServices(node, { timeout: timing.limit }),
+    )
     return probe(['failedServices', timing], { ...byApi, nodes }, async (node) => {
       const units = unitsOn(node)
-      if (!units?.isKnown) return health.node.failedServices(node, { timeout: timing.limit })
+      if (!units?.isKnown) return askApi(node)
       return units.value.flatMap((unit) => findNameInApi(unit) ?? [])
     })
   }
@@ -140,16 +144,30 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
     const mounts = byCommand.find(({ name }) => name === 'fstabMounts')
     await mounts?.read(node).catch(() => undefined)
   }
-  const command = ({ name, every, limit = seconds(15), script, parse }: OwnProbe<unknown>): Probe =>
-    probe(
+  const readFailedUnits = (run: (node: string) => Promise<string>) => {
+    const read = confirmRecoveries(clock, async (node, known) =>
+      followFailedUnits(known).parse(await run(node)),
+    )
+    return async (node: string): Promise<string[]> => {
+      const units = await read(node)
+      await readMountsWith(units, node)
+      return units
+    }
+  }
+  const command = ({
+    name,
+    every,
+    limit = seconds(15),
+    script,
+    parse,
+  }: OwnProbe<unknown>): Probe => {
+    const run = (node: string): Promise<string> => runProbe(ssh!, node, script, limit)
+    return probe(
       [name, { every, limit }],
       { ...bySsh, sooner: (node) => soonerOf[name]?.(node) },
-      async (node) => {
-        const value = parse(await runProbe(ssh!, node, script, limit))
-        if (name === 'failedUnits') await readMountsWith(value as string[], node)
-        return value
-      },
+      name === 'failedUnits' ? readFailedUnits(run) : async (node) => parse(await run(node)),
     )
+  }
   const byCommand: Probe[] = (ssh ? commands : [])
     .map(command)
     .map((one) => (one.name === 'fstabMounts' ? followMounts(one, options) : one))

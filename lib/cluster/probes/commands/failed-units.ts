@@ -1,5 +1,5 @@
 import { AppError } from '../../../base/errors.ts'
-import { plainName, probeCommand, unreadable } from '../command.ts'
+import { type ProbeCommand, plainName, probeCommand, unreadable } from '../command.ts'
 
 /** Its name holds its path, so it is kept whole. systemd escapes all other characters. */
 const MOUNT_UNIT = /^((?:[\w.:-]|\\x[0-9a-f]{2}){1,249})\.mount$/
@@ -20,23 +20,33 @@ const IN_API =
 
 export const findNameInApi = (unit: string): string | undefined => IN_API.exec(unit)?.[1]
 
-/** Names of systemd units that have failed. The end of a guest is judged elsewhere. Some units fail at every shutdown. */
-export const failedUnits = probeCommand<string[]>({
-  program: 'systemctl',
-  script:
-    'systemctl is-system-running | grep -x stopping || systemctl list-units --state=failed --output=json --no-pager',
-  parse(output) {
-    if (output === 'stopping\n') throw new AppError('conflict', 'The node is shutting down.')
-    return unitsIn(output)
-      .filter((name) => !/^(?:pve-container(?:-debug)?@\d+\.service|\d+\.scope)$/.test(name))
-      .map((name) => (MOUNT_UNIT.test(name) ? name : plainName(name)))
-  },
-})
+/**
+ * Names of systemd units that have failed. One of the `known` failures lasts while systemd tries to start its unit.
+ * The end of a guest is judged elsewhere. Some units fail at every shutdown.
+ */
+export const followFailedUnits = (known: readonly string[]): ProbeCommand<string[]> =>
+  probeCommand({
+    program: 'systemctl',
+    script:
+      'systemctl is-system-running | grep -x stopping || systemctl list-units --state=failed,activating --output=json --no-pager',
+    parse(output) {
+      if (output === 'stopping\n') throw new AppError('conflict', 'The node is shutting down.')
+      return unitsIn(output).flatMap(({ unit, active }) => {
+        if (/^(?:pve-container(?:-debug)?@\d+\.service|\d+\.scope)$/.test(unit)) return []
+        const name = MOUNT_UNIT.test(unit) ? unit : plainName(unit)
+        return active !== 'activating' || known.includes(name) ? name : []
+      })
+    },
+  })
 
-const unitsIn = (output: string): string[] => {
+export const failedUnits = followFailedUnits([])
+
+type UnitRow = { unit: string; active?: unknown }
+
+const unitsIn = (output: string): UnitRow[] => {
   try {
-    const names = (JSON.parse(output) as { unit?: unknown }[]).map(({ unit }) => unit)
-    if (names.every((name) => typeof name === 'string')) return names
+    const rows = JSON.parse(output) as UnitRow[]
+    if (rows.every(({ unit }) => typeof unit === 'string')) return rows
   } catch {
     // Not a list in JSON, as before systemd 246.
   }

@@ -1,0 +1,44 @@
+/** When a failed unit of a node counts as recovered. */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { END } from '../../../lib/cluster/probes/command.ts'
+import { factProbes } from '../../../lib/cluster/probes/fact-probes.ts'
+
+const test = suite('recovered units')
+
+/** Each state is what one reading finds. Returns what the probe has stored for each of its turns. */
+const follow = async (states: string[], hasSsh = true): Promise<string[]> => {
+  const clock = { now: () => 0, after: (_, work) => clearImmediate.bind(null, setImmediate(work)) }
+  const exec = async (...call) => {
+    const active = states.shift()
+    const asked = /--state=([\w,]+)/.exec(JSON.stringify(call))[1].split(',')
+    const rows = asked.includes(active) ? [{ unit: 'ssh.service', load: 'loaded', active }] : []
+    return { stdout: `${JSON.stringify(rows)}\n${END}`, stderr: '', code: 0 }
+  }
+  const failedServices = async () => (states.shift() === 'failed' ? ['ssh'] : [])
+  const stored = []
+  const probe = factProbes({
+    clock,
+    health: { node: { failedServices } },
+    ssh: hasSsh ? { exec } : undefined,
+    online: () => ['pve'],
+    store: async (name, _node, _every, reading) => stored.push(name && (await reading).join()),
+  }).find(({ name }) => name === (hasSsh ? 'failedUnits' : 'failedServices'))
+  while (states.length > 0) await probe.read('pve')
+  return stored
+}
+
+test('a failed unit that systemd is starting again has not recovered', async () => {
+  assert.equal(await follow(['failed', 'activating']), ['ssh.service', 'ssh.service'])
+})
+
+test('a unit that runs only for a moment has not recovered, with SSH or without', async () => {
+  assert.equal(await follow(['failed', 'active', 'failed']), ['ssh.service', 'ssh.service'])
+  assert.equal(await follow(['failed', 'active', 'failed'], false), ['ssh', 'ssh'])
+})
+
+test('a unit that keeps running has recovered, and an ordinary start is no failure', async () => {
+  assert.equal(await follow(['failed', 'active', 'active', 'activating']), ['ssh.service', '', ''])
+})
+
+test.run()
