@@ -24,6 +24,7 @@ const listCalls = async ({
     canClose: () => true,
     isRunning: () => true,
     isInUse,
+    measure: async () => {},
     jobsOf: () => Array(failures).fill(failure),
   }).check({
     mayClose: async () => true,

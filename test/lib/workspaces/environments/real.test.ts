@@ -51,7 +51,7 @@ real('a file becomes a machine that people log in to, and nothing of it stays', 
     )
     assert.is(
       await run('web', 'sudo ls /var/lib/jarvis/steps/run-app'),
-      'child\ndrained\nexit\ngo\nhash\nlast\noutput\npid\n',
+      'child\ndrained\nexit\nhash\nlast\noutput\npid\nwork\n',
     )
 
     // These containers have no systemd, which would load the rules at a boot.
