@@ -16,7 +16,7 @@ export const confirmRecoveries = (
     let failed = await read(node, known)
     if (known.some((unit) => !isMountUnit(unit) && !failed.includes(unit))) {
       await sleep(clock, STAYS_UP_MS)
-      failed = await read(node, known)
+      failed = [...new Set([...failed, ...(await read(node, known))])]
     }
     last.set(node, failed)
     return failed

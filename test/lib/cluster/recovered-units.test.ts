@@ -3,12 +3,14 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { END } from '../../../lib/cluster/probes/command.ts'
 import { factProbes } from '../../../lib/cluster/probes/fact-probes.ts'
+import { confirmRecoveries } from '../../../lib/cluster/probes/recovered-units.ts'
 
 const test = suite('recovered units')
 
+const clock = { now: () => 0, after: (_, work) => clearImmediate.bind(null, setImmediate(work)) }
+
 /** Each state is what one reading finds. Returns what the probe has stored for each of its turns. */
 const follow = async (states: string[], hasSsh = true): Promise<string[]> => {
-  const clock = { now: () => 0, after: (_, work) => clearImmediate.bind(null, setImmediate(work)) }
   const exec = async (...call) => {
     const active = states.shift()
     const asked = /--state=([\w,]+)/.exec(JSON.stringify(call))[1].split(',')
@@ -39,6 +41,13 @@ test('a unit that runs only for a moment has not recovered, with SSH or without'
 
 test('a unit that keeps running has recovered, and an ordinary start is no failure', async () => {
   assert.equal(await follow(['failed', 'active', 'active', 'activating']), ['ssh.service', '', ''])
+})
+
+test('a unit that is up only in the second reading of another one has not recovered', async () => {
+  const readings = [['cron', 'ssh'], ['ssh'], []]
+  const read = confirmRecoveries(clock, async () => readings.shift())
+  await read('pve')
+  assert.equal(await read('pve'), ['ssh'])
 })
 
 test.run()
