@@ -17,19 +17,27 @@ import type { RepairProgress } from '../../views/panels/types.ts'
 import type { RouteServices } from '../context.ts'
 import { listUndoButtons } from './undo-buttons.ts'
 
-/** Returns the job of the latest change. That is one of its own after an earlier change of the repair, or a newer one in the guest. */
-const findWork = ({ jobs, tools }: RouteServices, job: Job): Job => {
-  if (!isRepair(job)) return job
+/** Lists the jobs of its changes. A change has one of its own after an earlier change of the repair, or a newer one in the guest. */
+const listWorks = ({ jobs, tools }: RouteServices, job: Job): Job[] => {
+  if (!isRepair(job)) return [job]
   const joins = inputOf(job).steps.map(joinsRepair)
   const works = asOuter(job)
     .steps.filter((_, index) => joins[index])
-    .flatMap(({ name }) => tools.action(actionOf(jobs.saved(job.id, name)) ?? 0)?.job ?? [])
-  return jobs.find(works.at(-1) ?? 0) ?? job
+    .map(({ name }) => tools.action(actionOf(jobs.saved(job.id, name)) ?? 0)?.job)
+    .flatMap((id) => jobs.find(id ?? 0) ?? [])
+  return works.length > 0 ? works : [job]
 }
+
+/** Each button belongs to the latest change that offers it, because a restart or a failed edit leaves nothing to undo. */
+const listWaysBack = (app: RouteServices, job: Job, reader: Requester): JobCourse['undo'] =>
+  listWorks(app, job)
+    .toReversed()
+    .flatMap((work) => listUndoButtons(app, work, reader))
+    .filter(({ text }, index, all) => all.findIndex((one) => one.text === text) === index)
 
 export const readCourse = (app: RouteServices, job: Job, reader: Requester): JobCourse => ({
   steps: listShownSteps(job).filter(({ state }) => job.state === 'running' || state !== 'waiting'),
-  undo: listUndoButtons(app, findWork(app, job), reader),
+  undo: listWaysBack(app, job, reader),
   approvals: (isRepair(job) ? asOuter(job).steps : [])
     .map(({ name }) => approvalOf(app.jobs.saved(job.id, name)))
     .flatMap((id) => app.safety.approvals.current(id ?? 0) ?? [])

@@ -194,6 +194,19 @@ test('a second change of a runbook gets a job of its own, whose Undo is on the p
   assert.match(await alice.read(paths.job(job().id)), undo)
 })
 
+test('an edit keeps its Undo if the runbook restarts the application afterwards', async () => {
+  const args = { vmid: 303, path, passage: 'timeuot', replacement: 'timeout' }
+  const { alice, job, approve, end, listNew } = await startRepair([
+    { tool: 'guest_file_edit', args },
+    RESTART,
+  ])
+  await approve()
+  await end()
+  assert.equal([job().state, listNew().length], ['done', 2], job().text)
+  const page = await alice.read(paths.job(job().id))
+  assert.ok(page.includes(paths.jobAction(job().id, 'undo')), 'The page has no Undo.')
+})
+
 test('the page of a repair has the Undo of a change that was approved after a newer one', async () => {
   const { stage, alice, until, job, approve, end, listNew } = await startRepair()
   void approveCall(stage, RESTART.tool, RESTART.args)
