@@ -55,8 +55,8 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
     const isAwaited = (units: ReturnType<typeof unitsOn>) =>
       units && !units.isKnown && !units.failure
     const nodes = () => online().filter((node) => !isAwaited(unitsOn(node)))
-    const askApi = confirmRecoveries(clock, (node) =>
-      health.node.failedServices(node, { timeout: timing.limit }),
+    const askApi = confirmRecoveries(clock, (node, known) =>
+      health.node.failedServices(node, { timeout: timing.limit }, known),
     )
     return probe(['failedServices', timing], { ...byApi, nodes }, async (node) => {
       const units = unitsOn(node)

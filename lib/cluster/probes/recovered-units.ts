@@ -5,16 +5,16 @@ import { isMountUnit } from './follow-mounts.ts'
 /** A service that dies at its start looks active for a moment after each try. */
 const STAYS_UP_MS = seconds(10)
 
-/** `read` gets the units that have failed in the last reading, and returns those that fail now. */
+/** `read` gets the units that have failed in the last reading, if there was one, and returns those that fail now. */
 export const confirmRecoveries = (
   clock: Clock,
-  read: (node: string, known: readonly string[]) => Promise<string[]>,
+  read: (node: string, known: readonly string[] | undefined) => Promise<string[]>,
 ): ((node: string) => Promise<string[]>) => {
   const last = new Map<string, string[]>()
   return async (node) => {
-    const known = last.get(node) ?? []
+    const known = last.get(node)
     let failed = await read(node, known)
-    if (known.some((unit) => !isMountUnit(unit) && !failed.includes(unit))) {
+    if (known?.some((unit) => !isMountUnit(unit) && !failed.includes(unit))) {
       await sleep(clock, STAYS_UP_MS)
       failed = [...new Set([...failed, ...(await read(node, known))])]
     }

@@ -77,7 +77,7 @@ export type NodeHealth = {
   runningBackups: NodeCall<RunningBackup[]>
   certificates: NodeCall<NodeCertificate[]>
   /** Names of services of Proxmox that have failed. Starts a process for each of about 20 services. */
-  failedServices: NodeCall<string[]>
+  failedServices(node: string, options?: CallOptions, known?: readonly string[]): Promise<string[]>
   /** The number of packages with a newer version. Needs Sys.Modify, so it uses the token for actions. */
   updates: NodeCall<number>
   /** Packages come from the enterprise repository, but there is no subscription: no updates arrive. */
@@ -170,7 +170,8 @@ const nodeHealth = ({ read, clock }: Options): NodeHealth => {
       const isAcme = usesAcme(await get(path`/nodes/${node}/config`, o))
       return list.map((c) => ({ ...c, isAcme: isAcme && c.file === CUSTOM }))
     },
-    failedServices: async (node, o) => failedServices(await get(path`/nodes/${node}/services`, o)),
+    failedServices: async (node, o, known) =>
+      failedServices(await get(path`/nodes/${node}/services`, o), known),
     updates: async (node, o) =>
       listOf(await get(path`/nodes/${node}/apt/update`, { role: 'operate', ...o })).map((r) =>
         needed(r.Package, 'package'),
@@ -267,10 +268,21 @@ const usesEnterprise = (repositories: unknown) =>
     (r) => r.handle === 'enterprise' && flag(r.status),
   )
 
-export const failedServices = (data: unknown): string[] =>
+/**
+ * A failure of the last reading lasts while systemd tries to start its unit. Without such a reading, as after a start of
+ * Jarvis, a unit counts as failed while it waits for its restart.
+ */
+export const isStillFailed = (
+  unit: string,
+  subState: unknown,
+  known: readonly string[] | undefined,
+): boolean => (known ? known.includes(unit) : subState === 'auto-restart')
+
+export const failedServices = (data: unknown, known?: readonly string[]): string[] =>
   present(
     listOf(data).map((r) =>
-      [needed(r.state, 'state'), r['active-state']].includes('failed')
+      [needed(r.state, 'state'), r['active-state']].includes('failed') ||
+      (r['active-state'] === 'activating' && isStillFailed(`${r.service}`, r.state, known))
         ? filled(r.service)
         : undefined,
     ),

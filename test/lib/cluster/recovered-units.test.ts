@@ -4,6 +4,7 @@ import * as assert from 'uvu/assert'
 import { END } from '../../../lib/cluster/probes/command.ts'
 import { factProbes } from '../../../lib/cluster/probes/fact-probes.ts'
 import { confirmRecoveries } from '../../../lib/cluster/probes/recovered-units.ts'
+import { failedServices as readServices } from '../../../lib/cluster/proxmox/health.ts'
 
 const test = suite('recovered units')
 
@@ -12,12 +13,17 @@ const clock = { now: () => 0, after: (_, work) => clearImmediate.bind(null, setI
 /** Each state is what one reading finds. Returns what the probe has stored for each of its turns. */
 const follow = async (states: string[], hasSsh = true): Promise<string[]> => {
   const exec = async (...call) => {
-    const active = states.shift()
+    const [active, sub] = states.shift().split(' ')
     const asked = /--state=([\w,]+)/.exec(JSON.stringify(call))[1].split(',')
-    const rows = asked.includes(active) ? [{ unit: 'ssh.service', load: 'loaded', active }] : []
+    const rows = asked.includes(active)
+      ? [{ unit: 'ssh.service', load: 'loaded', active, sub }]
+      : []
     return { stdout: `${JSON.stringify(rows)}\n${END}`, stderr: '', code: 0 }
   }
-  const failedServices = async () => (states.shift() === 'failed' ? ['ssh'] : [])
+  const failedServices = async (_node, _options, known) => {
+    const [active, state = active] = states.shift().split(' ')
+    return readServices([{ service: 'ssh', state, 'active-state': active }], known)
+  }
   const stored = []
   const probe = factProbes({
     clock,
@@ -32,6 +38,13 @@ const follow = async (states: string[], hasSsh = true): Promise<string[]> => {
 
 test('a failed unit that systemd is starting again has not recovered', async () => {
   assert.equal(await follow(['failed', 'activating']), ['ssh.service', 'ssh.service'])
+  assert.equal(await follow(['failed', 'activating', 'activating'], false), ['ssh', 'ssh', 'ssh'])
+})
+
+test('the first reading after a start of Jarvis counts a unit that waits for its restart', async () => {
+  assert.equal(await follow(['activating auto-restart']), ['ssh.service'])
+  assert.equal(await follow(['activating auto-restart'], false), ['ssh'])
+  assert.equal(await follow(['activating start', 'activating auto-restart']), ['', ''])
 })
 
 test('a unit that runs only for a moment has not recovered, with SSH or without', async () => {

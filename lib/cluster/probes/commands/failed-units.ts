@@ -1,4 +1,5 @@
 import { AppError } from '../../../base/errors.ts'
+import { isStillFailed } from '../../proxmox/health.ts'
 import { type ProbeCommand, plainName, probeCommand, unreadable } from '../command.ts'
 
 /** Its name holds its path, so it is kept whole. systemd escapes all other characters. */
@@ -21,27 +22,27 @@ const IN_API =
 export const findNameInApi = (unit: string): string | undefined => IN_API.exec(unit)?.[1]
 
 /**
- * Names of systemd units that have failed. One of the `known` failures lasts while systemd tries to start its unit.
+ * Names of systemd units that have failed.
  * The end of a guest is judged elsewhere. Some units fail at every shutdown.
  */
-export const followFailedUnits = (known: readonly string[]): ProbeCommand<string[]> =>
+export const followFailedUnits = (known: readonly string[] | undefined): ProbeCommand<string[]> =>
   probeCommand({
     program: 'systemctl',
     script:
       'systemctl is-system-running | grep -x stopping || systemctl list-units --state=failed,activating --output=json --no-pager',
     parse(output) {
       if (output === 'stopping\n') throw new AppError('conflict', 'The node is shutting down.')
-      return unitsIn(output).flatMap(({ unit, active }) => {
+      return unitsIn(output).flatMap(({ unit, active, sub }) => {
         if (/^(?:pve-container(?:-debug)?@\d+\.service|\d+\.scope)$/.test(unit)) return []
         const name = MOUNT_UNIT.test(unit) ? unit : plainName(unit)
-        return active !== 'activating' || known.includes(name) ? name : []
+        return active !== 'activating' || isStillFailed(name, sub, known) ? name : []
       })
     },
   })
 
 export const failedUnits = followFailedUnits([])
 
-type UnitRow = { unit: string; active?: unknown }
+type UnitRow = { unit: string; active?: unknown; sub?: unknown }
 
 const unitsIn = (output: string): UnitRow[] => {
   try {
