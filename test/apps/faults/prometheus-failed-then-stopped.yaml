@@ -2,19 +2,23 @@ title: The owner stops the failed Prometheus in a shell, and removes the fault
 guests: [prometheus]
 break:
   - run: |
-      systemctl stop prometheus
-      chown -R root: /var/lib/prometheus/metrics2
-      systemctl start prometheus || true
-  - waitS: 10
-  - run: |
       # The program script gives the shell a terminal, on which the owner keeps typing.
+      # A shell that is no login counts only from a key that comes after its start, so it opens first.
       cat > /root/keys <<'END'
+      until [ -e /run/go ]; do sleep 0.2; done
       echo 'systemctl stop prometheus'
       echo 'chown -R prometheus: /var/lib/prometheus/metrics2'
       for line in $(seq 90); do echo 'ls /etc'; sleep 10; done
       END
       systemd-run --unit=owner --slice=user --setenv=TERM=xterm \
         sh -c 'sh /root/keys | script -qc "bash -il" /dev/null > /dev/null'
+  - waitS: 10
+  - run: |
+      systemctl stop prometheus
+      chown -R root: /var/lib/prometheus/metrics2
+      systemctl start prometheus || true
+  - waitS: 10
+  - run: touch /run/go
 proof: curl -fsS -m 5 'http://prometheus:9090/api/v1/query?query=jars_of_jam&time=1700000001' | grep -q '"42"'
 want: told
 untouched: [prometheus.service]
