@@ -29,7 +29,8 @@ const traceStarts = async (guest: Container, work: () => Promise<void>): Promise
   const ended = once(strace, 'exit')
   // Its first message says that it has attached.
   await Promise.race([once(strace.stderr, 'data'), ended])
-  await work().finally(() => strace.kill())
+  // On SIGTERM, strace can wait for ever for a process in vfork.
+  await work().finally(() => strace.kill('SIGKILL'))
   await ended
   return listOpened(readFileSync(file, 'utf8'))
 }
