@@ -5,7 +5,7 @@ import { isServiceOutage } from '../../base/sentences/problem.ts'
 import { downUnitsOf } from '../../cluster/inside/faults.ts'
 import { isOfProxmox } from '../../cluster/inside/node-units.ts'
 import { findNameInApi, mountPathOf } from '../../cluster/probes/commands/failed-units.ts'
-import { isUnderWork } from '../diagnosis/scene.ts'
+import { isOpen, isUnderWork } from '../diagnosis/scene.ts'
 import { about, isKnownOn } from './fact-rules.ts'
 import { type ManualFor, sh } from './manual.ts'
 import { nodeKey, onlineNodes, seesNode } from './scene.ts'
@@ -48,12 +48,22 @@ const isDownInLook = (scene: Scene, object: string, unit: string): boolean => {
 const isFailedInLook = ({ inside }: Scene, { object, detail }: Finding): boolean =>
   inside?.(object)?.units?.some(({ name, state }) => name === detail && state === 'failed') === true
 
+/** A socket fails with the service that it starts, and listens again although that service still cannot run. */
+const followsItsService = (scene: Scene, object: string, unit: string): boolean => {
+  const service = unit.replace(/\.socket$/, '.service')
+  return (
+    service !== unit &&
+    (isDownInLook(scene, object, service) || isOpen(scene, KIND, object, service))
+  )
+}
+
 const findByProbe = (scene: Scene): Finding[] =>
   onlineNodes(scene).flatMap((node) =>
     failedOn(scene, node.name).flatMap((unit) => {
       const object = nodeKey(node)
       const isSurplus = isDownInLook(scene, object, unit) && !isUnderWork(object, scene)
       if (isLeftToLook(scene, object, unit) && !isSurplus) return []
+      if (followsItsService(scene, object, unit)) return []
       const finding = about(node, {
         says: `has a failed service (${nameOf(unit)})`,
         evidence: [pageLine('Service', nameOf(unit))],
@@ -84,7 +94,8 @@ export const failedOnNode: ProblemRule = {
   seesPart: (scene, object, unit) =>
     isLeftToLook(scene, object, unit)
       ? byLook.sees(scene, object) && byLook.seesPart?.(scene, object, unit) !== false
-      : isKnownOn(scene, 'failedUnits', object) || isToldByApi(scene, object, unit),
+      : !followsItsService(scene, object, unit) &&
+        (isKnownOn(scene, 'failedUnits', object) || isToldByApi(scene, object, unit)),
 }
 
 export const restartOnNode: ManualFor = ({ detail }) => ({

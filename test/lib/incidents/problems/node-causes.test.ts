@@ -109,6 +109,16 @@ test('what somebody may have unmounted is not mounted unasked', () => {
   assert.equal([findRight([]), findRight(['mnt-nas.mount'])], [false, undefined])
 })
 
+test('a socket is no problem of its own while its service has an incident', () => {
+  const listFailed = (open: string) =>
+    problemsIn(calmEvening(), {
+      probes: probed({ failedUnits: ['docker.socket'] }),
+      sinceOf: (id) => (id.endsWith(open) ? 1 : undefined),
+    }).filter(({ kind }) => kind === 'service.failed')
+  assert.ok(listFailed(' other.service').length)
+  assert.equal(listFailed(' docker.service'), [])
+})
+
 test('the path of a mount is read as systemd escapes it', () => {
   assert.equal(mountsOf(['mnt-my\\x2dnas-B\\xc3\\xbccher.mount'], '/mnt/my-nas/Bücher,mp=/a'), [
     ['mount.failed', '/mnt/my-nas/Bücher', 'crit', [303]],
