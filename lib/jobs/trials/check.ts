@@ -10,7 +10,7 @@ import { CONFIRMS_WITHIN_MS } from './node/guard.ts'
 import { readProgress } from './progress.ts'
 import { startFallen, toOwner } from './services.ts'
 import { KEEP, START, type TrialInput, type TrialRun } from './types.ts'
-import { judgeData } from './versions/data.ts'
+import { judgeData, noteNewBeginning } from './versions/data.ts'
 
 export const FORMER_ERRORS = 'former errors'
 
@@ -82,5 +82,10 @@ export const judgeTrial = async (
     hasNewDocker: starts.some(({ name }) => name === 'docker.service'),
   })
   if (verdict.is !== 'works') await keepNewError(run, goal, at)
+  else if (input.hasIncident && !hasKind(input, 'script', 'undo'))
+    await noteNewBeginning(
+      run,
+      services.map(({ name }) => name),
+    )
   return judgeData(run, verdict)
 }

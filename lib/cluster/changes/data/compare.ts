@@ -259,6 +259,22 @@ export const findEmptied = (
   return 2 * weigh(lost) > weigh(paths) ? { how: 'emptied', path: lost[0]! } : undefined
 }
 
+/** Returns a folder of data that was made again since its service last proved itself. A restore or a copy would have brought older files into it. */
+export const findBegunAnew = (
+  { now, provedNow = now, ...record }: Pick<DataRecord, 'now' | 'provedNow' | 'places' | 'files'>,
+  { births, files }: DataListing,
+  program: readonly string[],
+): string | undefined =>
+  record.places.find(
+    (place) =>
+      (births[place] ?? 0) > provedNow &&
+      !program.includes(place) &&
+      listCounting(record.files, (path) => isBelow(path, place) && !LOG.test(path)).length > 0 &&
+      Object.keys(files).every(
+        (path) => !isBelow(path, place) || files[path]!.writtenAt > provedNow,
+      ),
+  )
+
 /** Returns the files of a listing that are data, and so are worth comparing after a start. */
 export const pickData = (update: DataUpdate): Record<string, DataFile> => {
   const { record, present } = update

@@ -7,7 +7,14 @@ import { type Machine, machineKey } from '../../machine.ts'
 import { isWorking } from '../services/surveyor.ts'
 import type { ServiceState } from '../services/types.ts'
 import type { TimeSpan } from '../types.ts'
-import { type DataUpdate, findEmptied, listRewritten, listShrunk, pickData } from './compare.ts'
+import {
+  type DataUpdate,
+  findBegunAnew,
+  findEmptied,
+  listRewritten,
+  listShrunk,
+  pickData,
+} from './compare.ts'
 import { fillShares, listData, type MachineAccess, readContents } from './listing.ts'
 import { hasDataOutside, placeLoss } from './outside.ts'
 import { type DatabaseSite, inspectTables, listServers, type Updated } from './tables/inspect.ts'
@@ -216,6 +223,23 @@ export const findEmptyStart = async (
     )
     const loss = findEmptied(before, present)
     if (loss) return loss
+  }
+  return undefined
+}
+
+/** Returns a folder in which one of these services has begun anew since it last worked. Throws `unreachable` if it cannot look. */
+export const findNewBeginning = async (
+  site: DatabaseSite,
+  machine: Machine,
+  names: readonly string[],
+): Promise<string | undefined> => {
+  const { services = [] } = site.changes.surveyOf(machineKey(machine)) ?? {}
+  for (const service of services.filter(({ name }) => names.includes(name))) {
+    const [record] = listRecords(site, machine, service)
+    if (!record || Object.keys(record.files).length === 0) continue
+    const present = await listData({ ssh: site.ssh, machine }, service, record)
+    const place = findBegunAnew(record, present, Object.keys(service.program?.places ?? {}))
+    if (place) return place
   }
   return undefined
 }

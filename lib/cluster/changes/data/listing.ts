@@ -55,6 +55,7 @@ export const parseDataListing = (output: string): DataListing => {
     shares: [...output.matchAll(/^share (\/.{1,400})$/gm)].slice(0, 20).map(([, path]) => path!),
     files: {},
     folders: {},
+    births: {},
     container: /^container ([0-9a-f]{64})$/m.exec(output)?.[1],
     hasServer: /^server \w/m.test(output) || undefined,
     hasLargeDisk: /^large$/m.test(output) || undefined,
@@ -64,8 +65,10 @@ export const parseDataListing = (output: string): DataListing => {
   const entries = [...output.matchAll(ENTRY)].slice(0, 3 * MOST_FILES)
   for (const [, type, inode, bytes, born, written, changed, path = ''] of entries) {
     const [bornAt, writtenAt] = [Number(born) || 0, Number(written)]
-    if (type === '4') listing.folders[path] = writtenAt
-    else
+    if (type === '4') {
+      listing.folders[path] = writtenAt
+      listing.births[path] = bornAt
+    } else
       listing.files[path] = {
         identity: `${inode}.${bornAt}`,
         bytes: Number(bytes),

@@ -141,6 +141,7 @@ export const recordData = async (
       const record = await takeRecord(reach, one.service, known[0], { at, lagMs })
       // An update that has begun since the look may have changed the data already.
       if (!(await hasRunSince(reach, one.service, (at - (lagMs ?? 0)) / 1000))) continue
+      if (!one.isProved) record.provedNow = known[0]?.provedNow ?? known[0]?.now
       const former = known.filter(({ version }) => version !== record.version)
       all[one.service.name] = [record, ...former].slice(0, MOST_VERSIONS)
       store.saveData(key, all)

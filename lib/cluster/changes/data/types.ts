@@ -41,6 +41,8 @@ export type DataListing = {
   files: Record<string, DataFile>
   /** When an entry last came to each folder, or left it. */
   folders: Record<string, number>
+  /** When each folder was made, or 0 where `stat` does not show that. */
+  births: Record<string, number>
   /** The id of the container. */
   container?: string | undefined
   /** A database server is among the processes of the service. */
@@ -62,6 +64,8 @@ export type DataRecord = Pick<
   version: string
   /** The start of the run in which it was taken (ms). */
   loadedAt: number
+  /** That run had not proved itself yet, so this is the `now` of the last record of a run that had. */
+  provedNow?: number | undefined
 }
 
 /** The records of a machine by the name of their service, the newest first. */

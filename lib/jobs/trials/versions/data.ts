@@ -8,6 +8,7 @@ import {
   describeLoss,
   type FoundData,
   findEmptyStart,
+  findNewBeginning,
   inspectData,
 } from '../../../cluster/changes/data/inspect.ts'
 import type { Loss } from '../../../cluster/changes/data/types.ts'
@@ -15,7 +16,7 @@ import type { Verdict } from '../../judge/verdict.ts'
 import { defineRecord } from '../../steps/record.ts'
 import type { Step } from '../../steps/types.ts'
 import { refuse } from '../run.ts'
-import { KEEP, type TrialRun } from '../types.ts'
+import { CHECK, KEEP, type TrialRun } from '../types.ts'
 
 const record = defineRecord<{ 'found data': FoundData; 'doubtful data': string }>()
 
@@ -39,9 +40,18 @@ export const requireUsableData = async (
   })
 }
 
+/** It belongs to the step that checks. A service that has lost its folder writes new settings, and a revert of those would only hide the loss. */
+export const noteNewBeginning = async (
+  { site, guest, step }: TrialRun,
+  services: readonly string[],
+): Promise<void> => {
+  const place = await findNewBeginning(site, guest.ref, services)
+  if (place) record.set(step, 'doubtful data', place)
+}
+
 /** No check tells a start without that data from one with it, so only the owner can. */
 export const recallDoubtfulData = (saved: Pick<Step, 'savedBy'>): string | undefined =>
-  record.of(saved, KEEP)['doubtful data']
+  record.of(saved, KEEP)['doubtful data'] ?? record.of(saved, CHECK)['doubtful data']
 
 export const judgeData = async (
   { site, guest, step }: TrialRun,
