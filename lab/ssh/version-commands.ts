@@ -29,6 +29,7 @@ const report: GuestScript = (_, guest) => {
 export const versionScripts: Record<string, GuestScript> = {
   'versions-start': start,
   'versions-report': report,
+  'baseline-take': () => lines('end'),
   'data-list': () => lines('end'),
   'data-run': () => lines('end'),
   'program-set-aside': () => lines('end'),

@@ -1,6 +1,7 @@
 /** The record of an outage, which is stored with its incident. It holds facts, and no sentences. Times in ms since 1970. */
 
 import { isKeyOf } from '../../base/keys.ts'
+import type { FileDifference } from '../../cluster/changes/baseline/types.ts'
 import type {
   Change,
   FaultyFile,
@@ -106,7 +107,9 @@ export type Suspect = {
   hasSeveralFiles?: true | undefined
   /** No other change has as much against it. */
   isCause?: boolean | undefined
-  kind: Change['kind'] | 'update'
+  kind: Change['kind'] | 'update' | 'difference'
+  /** Only the baseline has shown it, so it has no `changes`. All `paths` go back together. */
+  difference?: (Pick<FileDifference, 'how' | 'movedTo'> & { paths: string[] }) | undefined
   /** An update that Jarvis has made, and that is still on probation. */
   update?: RecentUpdate | undefined
   at: number
@@ -180,6 +183,8 @@ export type Outage = {
   isTooSlowForLook?: boolean | undefined
   /** A file system of its guest is full, read-only or missing. */
   hasDiskFault?: boolean | undefined
+  /** The running state of its machine has left the baseline since the last boot, so a reboot may bring it back. */
+  hasDrifted?: boolean | undefined
   /** It answers too late while its node is short of disk speed, CPU or memory. */
   isStarved?: boolean | undefined
   /** Its container has no restart policy, so it may be a job that must not run again and again. */

@@ -25,6 +25,7 @@ import { withoutHarmfulAdvice } from './details/backup-advice.ts'
 import { awaitsSickNode, withCheckup } from './details/checkups.ts'
 import { withDiskConsumer } from './details/disk-consumers.ts'
 import { withRestartStory } from './details/node-restart.ts'
+import { withRunningState } from './details/running-state.ts'
 import { withShortage } from './details/shortages.ts'
 import { withSuspects } from './details/suspects.ts'
 import { awaitsGuests, findBootFault } from './of-nodes/boot-ends.ts'
@@ -144,6 +145,7 @@ const DETAILS: ((problem: Problem, scene: Scene, all: Problem[]) => Problem | Pr
   withShortage,
   withDiskConsumer,
   withSuspects,
+  withRunningState,
   withRestartStory,
   withoutHarmfulAdvice,
   withNodeWords,

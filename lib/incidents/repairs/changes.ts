@@ -19,11 +19,10 @@ const listWaysBack = (problem: Finding, scene: RepairScene): WayBack[] => {
   const [{ flaw, service, reason } = {}] = listDiagnoses(problem)
   const own = toMachineArgs(problem.object)
   const toArgs = ([first, ...others]: readonly Suspect[]): WayBack['args'] => {
-    const { machine, packages, canRevert } = first!
-    const args: WayBack['args'] = {
-      ...toMachineArgs(machine),
-      changes: [first!, ...others].flatMap(({ changes }) => changes),
-    }
+    const { machine, packages, canRevert, difference } = first!
+    const args: WayBack['args'] = { ...toMachineArgs(machine) }
+    if (difference) args.differences = difference.paths
+    else args.changes = [first!, ...others].flatMap(({ changes }) => changes)
     if (packages) args.packages = packages
     // A look does not list the unit of a Docker that is still starting.
     if (service && machine === problem.object && reason !== 'no-docker') args.service = service.name
@@ -92,7 +91,7 @@ export const isSpent = (
     (step) =>
       step.tool === 'change_revert' &&
       (!args.recreate || step.args.service === args.service) &&
-      ['changes', 'path', 'lines', 'backup', 'lock', 'recreate'].every((name) =>
+      ['changes', 'differences', 'path', 'lines', 'backup', 'lock', 'recreate'].every((name) =>
         isDeepStrictEqual(step.args[name], args[name]),
       ),
   )
@@ -119,6 +118,8 @@ export const takeBackChange: Repair = {
   isProved(problem, scene) {
     const { suspect, args } = findWayBack(problem, scene)!
     if (!suspect) return args.lock !== undefined
+    // The baseline does not know who has changed a file, or whether he has meant it.
+    if (suspect.difference) return false
     // A new start may yet succeed, so the failure of an earlier start does not interrupt it.
     if (suspect.evidence === 'first-start' && listDiagnoses(problem)[0]?.cause === 'starting')
       return false

@@ -190,7 +190,7 @@ const decideByEvidence = (step: StepKind, facts: DecisionFacts): OutageDecision 
   const flaw = outage?.diagnoses[0]?.flaw
   if (flaw && !mayEndWithBoot(flaw)) {
     const { backup } = meaningOfFlaw(flaw)
-    if (step === 'reboot' || step === 'force-stop') return NEVER
+    if ((step === 'reboot' && !outage.hasDrifted) || step === 'force-stop') return NEVER
     // A restore loses a day of data, which is too much for a mistake in one file.
     if (((step === 'search' && !lacksCopy(outage)) || step === 'restore') && backup !== 'next')
       return backup && mayNeedWayBack(facts)
@@ -375,7 +375,8 @@ const decideReboot = (facts: DecisionFacts): OutageDecision => {
     isUnseen(outage) ||
     callsFor('reboot', outage) ||
     (callsFor('force-stop', outage) && isAllowed)
-  if (!mayHelp) return facts.keepsRelapsing && isStalled(outage) ? click('owners-choice') : NEVER
+  const mayStillHelp = outage.hasDrifted || (facts.keepsRelapsing && isStalled(outage))
+  if (!mayHelp) return mayStillHelp ? click('owners-choice') : NEVER
   if (awaitsSlowLook(outage, now)) return { ...click('slow-look'), isDiscouraged: true }
   if (isContainerLoop(outage)) return { ...click('loops-again'), isDiscouraged: true }
   const objection = findObjection(facts)

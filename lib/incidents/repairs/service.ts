@@ -2,6 +2,7 @@
 
 import { minutes, seconds } from '../../base/clock.ts'
 import { list } from '../../base/format.ts'
+import { isKeyOf } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { isServiceOutage } from '../../base/sentences/problem.ts'
 import type { ServiceOwner } from '../../cluster/inside/types.ts'
@@ -89,6 +90,7 @@ const staysNext = (
   scene: RepairScene,
 ): boolean => {
   const { flaw, suspectedNeed } = diagnosis ?? {}
+  if (problem.outage?.hasDrifted && !isKeyOf('node', problem.object)) return false
   if (flaw && !mayEndWithBoot(flaw))
     return meaningOfFlaw(flaw).backup !== 'next' && !lacksCopy(problem.outage)
   return suspectedNeed !== undefined || hasFailedAtBoot(problem, scene)

@@ -15,6 +15,7 @@ const TOGETHER_MS = minutes(6)
 /** A script, a package, or a file of the whole guest can reach any of its services. */
 const reachesAll = (request: TrialRequest): boolean =>
   request.script !== undefined ||
+  request.differences !== undefined ||
   request.files?.some(({ path }) => listServicesOf(request, path).length === 0) ||
   request.changes.some(({ kind, services }) => kind === 'packages' || !services?.length)
 

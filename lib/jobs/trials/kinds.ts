@@ -1,3 +1,4 @@
+import { baselineKind } from './baseline/kind.ts'
 import { deletedKind } from './deleted.ts'
 import { editsKind } from './edits/kind.ts'
 import { filesKind } from './files/contents.ts'
@@ -21,6 +22,7 @@ export const TRIAL_KINDS: Record<string, TrialKind<unknown>> = {
   guard: guardKind,
   files: filesKind,
   permissions: permissionsKind,
+  baseline: baselineKind,
   lock: lockKind,
   edits: editsKind,
   versions: versionsKind,

@@ -13,6 +13,10 @@ const REFUSALS = {
   'no-room':
     'Jarvis cannot keep the present state in {subject}. The disk may be full or read-only.',
   unwritable: 'Jarvis cannot write {subject}. Its disk may be full or read-only.',
+  'no-baseline':
+    'Jarvis cannot compare this machine with its baseline. It may have none, or its disk may be too slow.',
+  'no-source':
+    'Neither a copy nor a package has the former content of {subject}. A backup may still have it.',
   'too-many': '{subject} holds too many files to keep their owners and modes.',
   'no-file': '{subject} does not exist, or is no ordinary file.',
   binary: '{subject} is no text file in UTF-8.',

@@ -77,6 +77,8 @@ export type TrialRequest = InGuest & {
   recreate?: boolean | undefined
   /** `packages` are installed once more. Without any, an interrupted installation is finished. */
   reinstall?: boolean | undefined
+  /** These paths go back to the baseline. */
+  differences?: readonly string[] | undefined
   lock?: string | undefined
   backup?: string | undefined
   service?: ServiceOwner | undefined

@@ -10,6 +10,7 @@ import { once } from '../steps/step.ts'
 import { requireNewerImages } from '../versions/image/plan.ts'
 import { requireUndoable } from '../versions/packages/packages.ts'
 import { FIND_SET_ASIDE } from '../versions/program/scripts.ts'
+import type { BaselinePart } from './baseline/kind.ts'
 import { listServicesOf } from './edits/access.ts'
 import { requireDataInPlace } from './files/data.ts'
 import { findPresent, inspectFiles, isSameVersion } from './files/inspect.ts'
@@ -171,7 +172,10 @@ export const createUndoKind = (kinds: Record<string, TrialKind<unknown>>): Trial
     if (versions)
       part.saved = { [KEEP]: jobs.saved(undo, KEEP), [CHANGE]: jobs.saved(undo, CHANGE) }
     const differences = await listDifferences(request, part)
-    const subjects = [...goneBack, ...differences.map(({ path }) => path)]
+    const groups = input.parts.flatMap((one) =>
+      one.kind === 'baseline' ? (one.part as BaselinePart).groups : [],
+    )
+    const subjects = [...goneBack, ...[...differences, ...groups].map(({ path }) => path)]
     const subject = subjects.length > 0 ? someOf(subjects) : 'the permissions'
     const work = input.parts[0]?.kind === 'edits' ? 'edit' : 'revert'
     const added = input.starts.find(({ adds }) => adds?.length)?.adds

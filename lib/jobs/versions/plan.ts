@@ -1,5 +1,5 @@
 /** Decides which copies a machine gets, and which it gives up. */
-import { days, isWithin } from '../../base/clock.ts'
+import { days, isWithin, minutes } from '../../base/clock.ts'
 import { isWorking } from '../../cluster/changes/services/surveyor.ts'
 import type { VersionInspection } from '../../cluster/changes/version-store.ts'
 import type { WorkingVersion } from '../../cluster/changes/working-version.ts'
@@ -13,6 +13,7 @@ export type KeepingPlan = {
   drop: WorkingVersion[]
   /** The programs that going back has set aside go now, and not after a week. */
   dropsSetAside: boolean
+  baseline?: 'take' | 'drop' | undefined
 }
 
 export type VersionSituation = {
@@ -25,6 +26,8 @@ export type VersionSituation = {
   poolLack: number
   /** In ms. A rollback or restore, which may take copies away, ends with a boot. */
   bootedAt: number
+  /** The last start that a service has proved (ms). A machine without a surveyed service has none. */
+  provedAt?: number | undefined
   now: number
 }
 
@@ -107,6 +110,19 @@ const listDropped = (
   return drop
 }
 
+/** A service that restarts all the time must not keep the disk busy. */
+const BASELINE_REST_MS = minutes(15)
+
+/** A start that has proved itself has proved the files with it. During a failure, only an old baseline is renewed. */
+const planBaseline = (situation: VersionSituation): KeepingPlan['baseline'] => {
+  const { inspection, inside, hasConsent, provedAt, now } = situation
+  const { at = 0, exists } = inspection?.baseline ?? {}
+  if (hasConsent === false && exists) return 'drop'
+  if (!hasConsent || provedAt === undefined || inside.silentShares?.length) return undefined
+  const hasNews = provedAt > at && !inside.examined && !isWithin(at, BASELINE_REST_MS, now)
+  return hasNews || !isWithin(at, days(1), now) ? 'take' : undefined
+}
+
 /** Undefined if no run is due. Each run also inspects the copies that stay. */
 export const planKeeping = (situation: VersionSituation): KeepingPlan | undefined => {
   const { versions, inspection, inside, hasConsent, bootedAt, now } = situation
@@ -122,5 +138,6 @@ export const planKeeping = (situation: VersionSituation): KeepingPlan | undefine
   const dropsSetAside = setAsideBytes > 0 && measureLack(findDisk(inside), TIGHT_PERCENT) > 0
   const mayHaveFiles = kept.length > 0 || setAsideBytes > 0 || inspection?.at === 0
   const isDue = keep.length + drop.length > 0 || dropsSetAside || (isStale && mayHaveFiles)
-  return isDue ? { keep, drop, dropsSetAside } : undefined
+  const baseline = planBaseline(situation)
+  return isDue || baseline ? { keep, drop, dropsSetAside, baseline } : undefined
 }

@@ -1,13 +1,15 @@
 /** Carries out a plan in a guest, and stores what the run reports. */
-import { hours } from '../../base/clock.ts'
+import { hours, seconds } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
 import { someOf } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
+import { listProvedStarts } from '../../cluster/changes/baseline/comparisons.ts'
 import type { WorkingVersion } from '../../cluster/changes/working-version.ts'
 import { followRun, type Piece } from '../../cluster/detach.ts'
 import { hasEnded, type Machine, machineKey, runOn } from '../../cluster/machine.ts'
 import type { StorageState } from '../../cluster/state/types.ts'
 import type { JobSite, Step } from '../steps/types.ts'
+import { TAKE_BASELINE, TAKES_S } from './baseline-script.ts'
 import { KEEPERS } from './keepers.ts'
 import { type KeepingPlan, pickForRoom } from './plan.ts'
 import { findDisk, LEAST_FOR_UPDATE, measurePoolRoom, UPDATE_PERCENT } from './room.ts'
@@ -55,6 +57,22 @@ const listArguments = (site: JobSite, guest: Machine, plan: KeepingPlan): string
   ]
 }
 
+/** A baseline that has failed is tried again on the next day, and does not hold the copies up. */
+const renewBaseline = async (
+  site: JobSite,
+  guest: Machine,
+  verb: 'take' | 'drop',
+  signal: AbortSignal,
+): Promise<void> => {
+  const [{ versions, surveyOf }, key, at] = [site.changes, machineKey(guest), site.clock.now()]
+  const args = [verb, ...listProvedStarts(surveyOf(key) ?? { services: [] }).map(String)]
+  const call = { script: TAKE_BASELINE, args, signal, timeoutMs: seconds(TAKES_S) }
+  const { stdout } = await runOn(site.ssh, guest, call)
+  const known = versions.inspectionOf(key)!
+  const exists = hasEnded(stdout) ? /^exists$/m.test(stdout) : known.baseline?.exists === true
+  versions.saveInspection(key, { ...known, baseline: { at: verb === 'take' ? at : 0, exists } })
+}
+
 /** Returns whether the run has come to its end. Throws if the guest does not answer. */
 export const runKeeping = async (
   site: JobSite,
@@ -72,6 +90,7 @@ export const runKeeping = async (
   }
   const began = clock.monotonic()
   versions.requestInspection(key)
+  if (plan.baseline) await renewBaseline(site, guest, plan.baseline, signal)
   await ask(buildStart(KEEPERS), listArguments(site, guest, plan))
   if (plan.dropsSetAside)
     versions.saveInspection(key, {

@@ -174,6 +174,7 @@ type Arguments = Pick<
   | 'undo'
   | 'recreate'
   | 'reinstall'
+  | 'differences'
   | 'lock'
   | 'backup'
   | 'files'

@@ -64,6 +64,12 @@ export const changeRevert = defineActionTool({
         .max(1000)
         .optional()
         .meta({ description: 'Only its changes at these lines.' }),
+      differences: z
+        .array(pathInput)
+        .min(1)
+        .max(50)
+        .optional()
+        .meta({ description: 'Paths to put back from the baseline.' }),
       lock: z
         .string()
         .refine(
@@ -86,9 +92,14 @@ export const changeRevert = defineActionTool({
       service: unitInput.optional().meta({ description: 'The failing unit or container.' }),
     })
       .refine(
-        ({ changes, lock, undo, recreate, reinstall }) =>
-          changes?.length || lock || undo || recreate || reinstall,
+        ({ changes, differences, lock, undo, recreate, reinstall }) =>
+          changes?.length || differences || lock || undo || recreate || reinstall,
         'expected changes or lock',
+      )
+      .refine(
+        ({ differences, changes, lock, undo, recreate, reinstall }) =>
+          !differences || !(changes || lock || undo || recreate || reinstall),
+        'expected differences with only service',
       )
       .refine(
         ({ changes, lock, undo }) => !undo || !(changes || lock),

@@ -5,6 +5,8 @@ import { messageOf } from '../../base/errors.ts'
 import { count, someOf } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
+import { BASELINES_IN } from '../../cluster/changes/baseline/types.ts'
+import { hasSupervisor } from '../../cluster/inside/home-assistant.ts'
 import type { WriteOutcome } from '../../cluster/proxmox/types.ts'
 import { findMachine, nameMachine, namePlace } from '../../cluster/state/machines.ts'
 import { holdInside } from '../../jobs/steps/holds.ts'
@@ -26,13 +28,16 @@ import { OPERATOR_CHANGE } from '../presets.ts'
 import { clusterJobsOf } from '../start-job.ts'
 
 export const findDuePlan = (
-  { versionConsent, clock }: ClusterJobs,
+  { versionConsent, clock, copies }: ClusterJobs,
   site: JobSite,
   key: string,
 ): KeepingPlan | undefined => {
   const inside = site.insideOf(key)
   const guest = findMachine(site.cluster.snapshot(), key)
   if (!inside || !guest) return undefined
+  const services = site.changes.surveyOf(key)?.services ?? []
+  const proofs = services.flatMap(({ provedAt }) => provedAt ?? [])
+  const isLeftAlone = hasSupervisor(services) || (guest.vmid && copies.has(site.id, guest.vmid))
   return planKeeping({
     versions: site.changes.versions.of(key),
     inspection: site.changes.versions.inspectionOf(key),
@@ -40,6 +45,7 @@ export const findDuePlan = (
     hasConsent: versionConsent.read(),
     poolLack: measurePoolLack(listPools(site, guest)),
     bootedAt: clock.now() - seconds(guest.uptime ?? Infinity),
+    provedAt: proofs.length > 0 && !isLeftAlone ? Math.max(...proofs) : undefined,
     now: clock.now(),
   })
 }
@@ -114,6 +120,7 @@ const prepareRun = (
       before: describe(),
       calls: [
         `copy ${count(keep.length, 'version')} to ${VERSIONS_IN}, and delete ${drop.length} there`,
+        ...(plan?.baseline ? [`${plan.baseline} the baseline in ${BASELINES_IN}`] : []),
       ],
       expected: 'The installed programs and their data stay as they are.',
       goes: plan && describeLoss(plan),

@@ -9,6 +9,7 @@ import { keyIn, type SiteId } from '../../../base/sites.ts'
 import type { Inside } from '../../inside/types.ts'
 import { hasEnded, type Machine, machineKey, nodeMachine, runOn } from '../../machine.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
+import { type Comparisons, createComparisons } from '../baseline/comparisons.ts'
 import type { FileCopies } from '../copies.ts'
 import { RENEWS_MS, recordData } from '../data/recorder.ts'
 import { isRoutine } from '../node-files.ts'
@@ -40,6 +41,7 @@ export type SurveySighting = { survey: Survey; inside: Inside; sameAt: number }
 
 /** Each `key` is that of a machine. */
 export type Surveyor = Masker & {
+  comparisons: Pick<Comparisons, 'of' | 'expire'>
   listRejecting(key: string): readonly Rejecting[]
   listRemade(key: string): readonly Remade[]
   /** Tells whether a service that rejected a file has started again, and is too young to be judged at `at`, or a survey is to be repeated. */
@@ -165,6 +167,7 @@ const hasComeIntoView = (path: string, before: Survey, now: Survey): boolean => 
 export const createSurveyor = (options: SurveyorOptions): Surveyor => {
   const { clock, ssh, store, copies, findRejection } = options
   const masker = createMasker(options)
+  const comparisons = createComparisons(ssh, clock)
   const followed = new Map<string, Followed>()
   /** Since when the surveys of a machine have failed or been partial (ms). */
   const behindSince = new Map<string, number>()
@@ -355,7 +358,18 @@ export const createSurveyor = (options: SurveyorOptions): Surveyor => {
     announce(machineKey(machine), inside, sameAt)
   }
 
+  const compare = async (machine: Machine, inside: Inside): Promise<void> => {
+    const key = machineKey(machine)
+    const hasBaseline = inside.examined && options.versions.inspectionOf(key)?.baseline?.exists
+    await comparisons
+      .follow(machine, inside, hasBaseline ? store.surveyOf(toObject(key)) : undefined)
+      .catch((error) =>
+        options.log.debug('changes: not compared', { key, reason: messageOf(error) }),
+      )
+  }
+
   return {
+    comparisons,
     mask: masker.mask,
     maskLogs: masker.maskLogs,
     removeFileLines: masker.removeFileLines,
@@ -365,7 +379,10 @@ export const createSurveyor = (options: SurveyorOptions): Surveyor => {
       at - (behindSince.get(key) ?? 0) < CATCHES_UP_MS ||
       recall(key).rejecting.some(({ loadedAt }) => at - loadedAt < PROVES_MS),
     listRoots: (key) => recall(key).roots,
-    follow: (machine, inside) => enqueue(machineKey(machine), () => follow(machine, inside)),
+    async follow(machine, inside) {
+      const surveying = enqueue(machineKey(machine), () => follow(machine, inside))
+      await Promise.all([surveying, compare(machine, inside)])
+    },
     followNode: (node, kernel, bootedAt) =>
       enqueue(keyOf('node', node), () => surveyNode(node, kernel, bootedAt)),
     onSighting: (listener) => void listeners.push(listener),

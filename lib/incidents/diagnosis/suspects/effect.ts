@@ -45,7 +45,7 @@ export const judgeEffect = (
 ): Suspect['effect'] => {
   if (failsByItself(diagnosis)) return 'fails'
   const { answer } = diagnosis.signs ?? {}
-  const isUpdate = kind !== 'files'
+  const isUpdate = kind !== 'files' && kind !== 'difference'
   const hasError =
     (flaw !== undefined && !meaningOfFlaw(flaw).isCommon) ||
     (isServerError(answer?.status) && (isUpdate || answer?.status !== 503))

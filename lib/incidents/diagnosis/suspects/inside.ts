@@ -6,7 +6,7 @@ import { findArea } from '../../../cluster/changes/node-files.ts'
 import type { ServiceState } from '../../../cluster/changes/services/types.ts'
 import type { Change, TimeSpan } from '../../../cluster/changes/types.ts'
 import { machineOf } from '../../../cluster/checks/define.ts'
-import type { Inside, ServiceOwner } from '../../../cluster/inside/types.ts'
+import type { ExaminedService, Inside, ServiceOwner } from '../../../cluster/inside/types.ts'
 import { isMachineKey } from '../../../cluster/state/machines.ts'
 import { findError } from '../errors/decisive-line.ts'
 import type { Flaw } from '../errors/flaws.ts'
@@ -16,6 +16,7 @@ import { examinedIn, isSameService, serviceOf } from '../evidence/target.ts'
 import { meaningOf } from '../reasons.ts'
 import { type Diagnosis, listDiagnoses, listSuspects, type Suspect } from '../record.ts'
 import type { OutageScene } from '../scene.ts'
+import { joinDifferences } from './differences.ts'
 import { findNewPort, judgeEffect } from './effect.ts'
 import { type OpenChange, ROUNDING_MS } from './inquiry.ts'
 import { isNewKernel } from './node.ts'
@@ -134,6 +135,11 @@ export const findPassedAt = ({ outage, object }: FailingProblem, scene: OutageSc
   examinedIn(scene.inside?.(object), outage?.diagnoses[0]?.service)?.workedAt ??
   0
 
+const listNewLines = (examined: ExaminedService | undefined, passedAt: number): string =>
+  (examined?.log ?? [])
+    .flatMap(({ text, firstAt = 0 }) => (firstAt > passedAt ? text : []))
+    .join(' ')
+
 export const listInsideSuspects = (problem: FailingProblem, scene: OutageScene): Candidate[] => {
   const { outage } = problem
   const [diagnosis] = outage?.diagnoses ?? []
@@ -192,12 +198,23 @@ export const listInsideSuspects = (problem: FailingProblem, scene: OutageScene):
       closedPorts: isOfNeed ? [] : closedPorts,
       isOwnRepair: (change: TimeSpan) => scene.isOwnRepair?.(machine, change) === true,
     }
-    for (const change of listOpenChanges(inquiry))
-      if (
+    const differences = (changes.surveyor?.comparisons.of(machine)?.files ?? []).filter(
+      ({ path }) => !isKeyOf('node', machine) || !findArea(path),
+    )
+    const log = isOfNeed ? '' : listNewLines(examined, passedAt)
+    const failsInside = !isOfNeed && (meaningOf(diagnosis.reason).isBroken || !!loggedFlaw)
+    const recordedChanges = listOpenChanges(inquiry).filter(
+      (change) =>
         change.kind === 'files' ||
-        !inquiry.isOwnRepair({ earliest: change.earliest, latest: change.at })
-      )
-        candidates.push({ ...change, machine, isOfNeed })
+        !inquiry.isOwnRepair({ earliest: change.earliest, latest: change.at }),
+    )
+    for (const change of joinDifferences(recordedChanges, {
+      ...inquiry,
+      differences,
+      log,
+      failsInside,
+    }))
+      candidates.push({ ...change, machine, isOfNeed })
   }
   // A unit that has gone with its package is no mistake of its check.
   const removal =

@@ -34,13 +34,15 @@ const standsOut = (first: Candidate, all: readonly Candidate[]): boolean =>
       evidence === first.evidence && naming === first.naming && subject !== first.subject,
   )
 
+const identify = ({ changes, subject }: Suspect): number | string => changes[0] ?? subject
+
 export const rankSuspects = (candidates: readonly Candidate[]): Suspect[] => {
   // Several services of an outage may share one change.
   const ranked = candidates
     .toSorted(compare)
     .filter(
       (one, _, all) =>
-        !isInside(one) || one === all.find(({ changes }) => changes[0] === one.changes[0]),
+        !isInside(one) || one === all.find((other) => identify(other) === identify(one)),
     )
   const surplus = ranked.filter(isInside).slice(MOST_INSIDE)
   return ranked

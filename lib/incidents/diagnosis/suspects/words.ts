@@ -3,7 +3,7 @@
 import { basename, extname } from 'node:path'
 import type { Phrase } from '../../../base/action-names.ts'
 import { hours, minutes } from '../../../base/clock.ts'
-import { dateTime, dayName, list, timeOfDay } from '../../../base/format.ts'
+import { count, dateTime, dayName, list, timeOfDay } from '../../../base/format.ts'
 import { harmless } from '../../../base/sanitize.ts'
 import type { SettingChange, SmallestRevert } from '../../../cluster/changes/types.ts'
 import type { RecentUpdate } from '../../../cluster/state/past.ts'
@@ -32,6 +32,18 @@ const describeSetting = ({ key, before, after }: SettingChange): string => {
   return `its ${setting} was changed from ${gone.join(',')} to ${come.join(',')}`
 }
 
+const describeDifference = (
+  subject: string,
+  { how, movedTo, paths }: NonNullable<Suspect['difference']>,
+): string => {
+  if (paths.length > 1 && how !== 'closed') return `${nameWithOthers(subject, paths)} were changed`
+  if (how === 'closed') return `the permissions of ${nameWithOthers(subject, paths)} were changed`
+  return how === 'moved' ? `${subject} was moved to ${movedTo}` : `${subject} was ${how}`
+}
+
+const nameWithOthers = (name: string, paths: readonly string[]): string =>
+  paths.length > 1 ? `${name} and ${count(paths.length - 1, 'other file')}` : name
+
 const describeChange = ({
   kind,
   subject,
@@ -42,7 +54,9 @@ const describeChange = ({
   included,
   update,
   isLostFolder,
+  difference,
 }: Suspect): string => {
+  if (difference) return describeDifference(subject, difference)
   if (update) return `${update.label} got an update of ${subject}`
   if (settings) return harmless(list(settings.map(describeSetting)), 300)
   if (how === 'permissions') return `the permissions of ${subject} were changed`
@@ -112,14 +126,18 @@ export const nameWayBack = ({
   after,
   smallest,
   formerVersion,
+  difference,
 }: Suspect): Phrase => {
+  // "Restore nginx" would not read as the folder /var/log/nginx.
+  const name = extname(subject) ? basename(subject) : subject
+  if (difference?.how === 'closed') return [['revert', `the permissions of ${name}`]]
+  if (difference) return [['put', `back ${nameWithOthers(name, difference.paths)}`]]
   if (kind === 'image')
     return [['go', `back to ${formerVersion ?? 'the former image'} of ${subject}`]]
   if (kind === 'version') return [['go', `back to ${formerVersion ?? 'the former version'}`]]
   if (how === 'permissions') return [['revert', `the permissions of ${basename(subject)}`]]
   if (how === 'added') return [['set', `${basename(subject)} aside`]]
-  // "Restore nginx" would not read as the folder /var/log/nginx.
-  if (how === 'deleted') return [['restore', extname(subject) ? basename(subject) : subject]]
+  if (how === 'deleted') return [['restore', name]]
   if (smallest) return [['revert', `${basename(subject)} to the last version that worked`]]
   if (how) return [['revert', `the edit of ${basename(subject)}`]]
   return after ? [['go', `back to ${subject} ${before}`]] : [['install', `${subject} again`]]

@@ -67,6 +67,31 @@ test('a new version has worked only after a proved start that follows its instal
   )
 })
 
+test('a baseline follows a proved start or a day, needs the consent, and goes with it', () => {
+  const decide = (ageMs, more = {}) =>
+    planKeeping({
+      versions: [],
+      inspection: { at: NOW, setAsideBytes: 0, baseline: { at: NOW - ageMs, exists: true } },
+      inside: look(),
+      hasConsent: true,
+      provedAt: NOW - hours(2),
+      now: NOW,
+      ...more,
+    })?.baseline
+  assert.equal(
+    [hours(1), hours(3)].map((age) => decide(age)),
+    [undefined, 'take'],
+  )
+  assert.is(decide(hours(0.1), { provedAt: NOW }), undefined)
+  assert.is(decide(hours(3), { inside: look({ fails: true }) }), undefined)
+  assert.is(decide(days(2), { inside: look({ fails: true }) }), 'take')
+  assert.is(decide(days(2), { inside: { ...look(), silentShares: ['/mnt/nas'] } }), undefined)
+  assert.equal(
+    [undefined, false].map((hasConsent) => decide(days(2), { hasConsent })),
+    [undefined, 'drop'],
+  )
+})
+
 test('a version that is back keeps its copy, and an id cannot name another folder', () => {
   const [back] = follow([former], version('1'), {})
   assert.equal([back.state, back.replacedAt, back.seenAt], ['kept', undefined, NOW])

@@ -1,0 +1,197 @@
+/** The read-only script that compares a machine with its baseline. It works in memory, so a full disk does not stop it. */
+import { guestScript } from '../../machine.ts'
+import { KEPT_IN } from '../types.ts'
+import { LISTING, MOST_ENTRIES } from './listing.ts'
+import { ACCOUNT_FILES, BASELINES_IN } from './types.ts'
+
+/** The first alert of an outage waits for the comparison. */
+const LISTS_S = 20
+const MOST_GROUPS = 200
+const MOST_PACKAGES = 30
+
+const PATHS = String.raw`BEGIN { FS = OFS = "\t" }
+function above(path) { sub(/\/[^\/]*$/, "", path); return path }
+function top(path, set,  found) { for (; path != ""; path = above(path)) if (path in set) found = path; return found }`
+
+/**
+ * A new folder is a moved one if it has nearly all names of a lost folder, and either was born before the baseline or
+ * has only the same files. A folder that was made again in the old place is not lost itself.
+ */
+const FIND_MOVES = `function find_moves(  path, to, from, name, n, i, pair, folders) {
+  for (path in now) if (!(path in was) && now[path] == "d") made[path]
+  for (path in now) if (!(path in was))
+    for (to = above(path); to in made; to = above(to)) { name = substr(path, length(to) + 1); if (++holders[name] <= 5) holds[name] = holds[name] FS to }
+  for (path in gone) for (from = above(path); from != ""; from = above(from)) {
+    name = substr(path, length(from) + 1); below[from]++
+    for (i = split(holds[name], folders, FS); i > 1; i--) {
+      votes[from FS folders[i]]++
+      if (stamp[path] != new_stamp[folders[i] name]) unlike[from FS folders[i]]
+    }
+    if (!(from in gone)) break
+  }
+  for (n in votes) {
+    split(n, pair, FS)
+    if (!(above(pair[1]) in gone) && votes[n] >= below[pair[1]] * 0.9 && (pair[2] in old || !(n in unlike))) moved[pair[1]] = pair[2]
+  }
+}`
+
+/** Prints `HOW SUBJECT PATH TYPE MODE OWNER SIZE MTIME NEW_MODE NEW_OWNER NEW_SIZE MOVED_TO` for each lost entry. */
+const GROUP = `${PATHS}
+${FIND_MOVES}
+function has_lost(a, b,  bit) {
+  a = substr("0000" a, length(a) + 1); b = substr("0000" b, length(b) + 1)
+  for (digit = 1; digit <= 4; digit++) for (bit = 1; bit <= 4; bit *= 2)
+    if (int(substr(a, digit, 1) / bit) % 2 > int(substr(b, digit, 1) / bit) % 2) return 1
+}
+function report(how, subject) { print how, subject, $1, $2, $3, $4, $5, $6, mode[$1], owner[$1], size[$1], how == "moved" ? moved[subject] : "" }
+FILENAME == "skipped" { skipped[$0]; next }
+FILENAME == "births" { if ($1 > 0 && $1 < taken) old[$2]; next }
+top($1, skipped) != "" { next }
+FILENAME == "fresh" { now[$1] = $2; mode[$1] = $3; owner[$1] = $4; size[$1] = $5; new_stamp[$1] = $5 FS $6; next }
+$2 == "d" && $1 in now && now[$1] != "d" { skipped[$1]; next }
+{ was[$1]; rows[++count] = $0; stamp[$1] = $5 FS $6; if (!($1 in now)) gone[$1] }
+END {
+  find_moves()
+  for (row = 1; row <= count; row++) {
+    $0 = rows[row]
+    if ($1 in gone && top($1, moved) != "") report("moved", top($1, moved))
+    else if ($1 in gone) report("deleted", top($1, gone))
+    else if (now[$1] == $2) {
+      if (stamp[$1] != new_stamp[$1]) report("changed", $1)
+      if ($4 != owner[$1] || has_lost($3, mode[$1])) { closed[$1]; report("closed", top($1, closed)) }
+    }
+  }
+}`
+
+/**
+ * Adds `SOURCE ARCHIVE MEMBER SUM` to each row. A copy counts if it has the size and time that the baseline has.
+ * Of a package, only its checksums tell what is right, because it may have been upgraded since.
+ * Other files change while their application works, so only code that has shrunk counts as changed there.
+ * A link is of no use without its file.
+ */
+const FIND_SOURCES = String.raw`${PATHS}
+function named(path) { return path in wanted ? path : "/usr" path in wanted ? "/usr" path : "" }
+function package(  name) { name = FILENAME; sub(/.*\//, "", name); sub(/[.][a-z0-9]*$/, "", name); return name }
+function has_source(path) { return path in packed || path in copied || path in program }
+function follow(link, target) {
+  if (target !~ /^\//) target = above(link) "/" target
+  while (sub(/\/[^\/]*\/[.][.]\//, "/", target)) continue
+  return target
+}
+FILENAME == "groups" { rows[++count] = $0; wanted[$3] = $7 FS $8; if ($1 == "deleted" && $4 == "f") deleted[$3]; next }
+FILENAME == "loaded" { loaded[$2]; next }
+FILENAME ~ /diversions$/ { diverted[named($0)]; next }
+FILENAME == "copies" { if ($1 in wanted && wanted[$1] == $2 FS $3) copied[$1]; next }
+FILENAME ~ /manifest$/ {
+  if ($1 != "data" && $5 in wanted && wanted[$5] == $2 FS $3) { program[$5] = above(FILENAME) "/program.tar.gz"; if ($1 != "asset") is_code[$5] }
+  next
+}
+FILENAME ~ /list$/ { if (named($0) != "") listed[named($0)] = package(); next }
+{ path = named("/" substr($0, 35)); if (path != "" && !(path in diverted)) packed[path] = "package" FS package() FS "./" substr($0, 35) FS substr($0, 1, 32) }
+END {
+  for (row = 1; row <= count; row++) {
+    $0 = rows[row]
+    if ($1 == "changed" && ($4 == "l" ? $3 in listed : !($3 in packed || $3 in copied || ($11 < $7 && ($3 in is_code || $3 in loaded))))) continue
+    if ($1 == "deleted" && $4 == "l" && follow($3, $7) in deleted && !has_source(follow($3, $7))) print $0, "none"
+    else if ($1 == "moved" || $1 == "closed" || $4 != "f") print $0, "baseline", listed[$3]
+    else if ($3 in packed) print $0, packed[$3]
+    else if ($3 in copied) print $0, "copy"
+    else if ($3 in program) print $0, "program", program[$3], substr($3, 2)
+    else print $0, "none"
+  }
+}`
+
+/** `find_deb PACKAGE` prints its file in the machine, or else the word under which apt downloads it. */
+const FIND_DEB = `find_deb() (
+  set -- $(dpkg-query -W -f '\${Package} \${Version} \${Architecture}' "$1")
+  stem=$1_$(echo "$2" | sed 's/:/%3a/')
+  for file in "${KEPT_IN}/versions/$stem/package.deb" "/var/cache/apt/archives/\${stem}_$3.deb"; do
+    [ ! -f "$file" ] || { echo "$file"; exit; }
+  done
+  $limit apt-cache madison "$1" | grep -F " $2 |" | grep -q ' Packages$' && echo "$1=$2"
+)`
+
+/** A person's account may have been deleted on purpose, so it returns only to a file that has lost root too. */
+const MERGE_ACCOUNTS = `merge_accounts() {
+  for file in ${ACCOUNT_FILES.join(' ')}; do
+    [ -f "copy$file" ] && grep -q ^root: "$file" || continue
+    awk -F : 'NR == FNR { if ($3 < 1000) { line[$1] = $0; number[$1] = $3 } next }
+      { print $1 in line && $3 != number[$1] ? line[$1] : $0; delete line[$1] }
+      END { for (name in line) print line[name] }' "copy$file" "$file" >merged && mv merged "copy$file"
+  done
+}`
+
+/** A file whose content is still right has only been touched or upgraded. Those that have shrunk are read first. */
+const DROP_SOUND = String.raw`drop_sound() {
+  awk -F "$tab" '$1 == "changed" && $13 == "package" { print $11 < $7 ? 0 : 1, $16 "  " $3 }' sourced | sort | cut -c 3- >sums
+  awk -F "$tab" '$1 == "changed" && $13 == "copy" { print "copy" $3 }' sourced | xargs -rd '\n' md5sum | sed 's,  copy,  ,' | cat - sums |
+    $limit stdbuf -oL md5sum -c --quiet | sed -n 's/: FAILED$//p' >unlike
+  awk -F "$tab" 'FILENAME == "unlike" { unlike[$0]; next } $1 != "changed" || $13 !~ /package|copy/ || $3 in unlike' unlike sourced
+}`
+
+/** A folder that was made again can give way only if all its files are newer than the baseline. */
+const SUM_UP = String.raw`sum_up() {
+  awk -F "$tab" '$13 == "package" && !seen[$14]++ { print $14 }' rows | head -n ${MOST_PACKAGES} |
+    while read -r name; do printf '%s\t%s\n' "$name" "$(find_deb "$name")"; done >debs
+  awk -F "$tab" '$1 == "moved" && !seen[$2]++ { print $2 }' rows | head -n ${MOST_GROUPS} | while IFS= read -r path; do
+    [ -z "$(find "$path" ! -type d ! -newermt "@$taken" -print -quit)" ] || echo "$path"
+  done >occupied
+  awk '${PATHS}
+    FILENAME == "debs" { debs[$1] = $2; next }
+    FILENAME == "occupied" { occupied[$0]; next }
+    FILENAME == "loaded" { if (!seen[$0]++) loaded[$2] = loaded[$2] " " $1; next }
+    {
+      group = $1 FS $2; count[group]++; to[group] = $12
+      lacking[group] += $13 == "none" || ($13 == "package" && debs[$14] == "") || ($1 == "moved" && $2 in occupied)
+      if ($1 == "changed" && $4 == "f" && $11 < $7) has_shrunk[group] = 1
+      if ($13 != "program" && $4 != "d" && $14 != "") package[group] = $14
+      if ($3 in loaded && length(units[group]) < 500) units[group] = units[group] loaded[$3]
+      dated[group] = $1 == "moved" ? $12 : $1 == "deleted" ? above($2) "/" : $2
+    }
+    END {
+      for (group in count)
+        print units[group] != "" ? 0 : lacking[group] ? 3 : group ~ /^deleted/ ? 2 : 1, dated[group], group, count[group], lacking[group], has_shrunk[group] + 0, package[group], units[group], to[group]
+    }' debs occupied loaded rows | sort | head -n ${MOST_GROUPS} | cut -f 2- >sums
+  cut -f 1 sums | xargs -rd '\n' stat -c "%n$tab%Z" >times
+  awk '${PATHS} FILENAME == "times" { time[$1] = $2; next } { $1 = "differs" FS time[$1]; print }' times sums
+}`
+
+/**
+ * `compare SINCE` goes by the first baseline since that time, which holds what a service has started with, and by the
+ * newest one for all that has come since. It prints a line for each group, and leaves its entries in the file `rows`
+ * of the present folder. It fails without a baseline that can be read, or if the listing was cut.
+ */
+export const COMPARE = String.raw`${[LISTING, FIND_DEB, MERGE_ACCOUNTS, DROP_SOUND, SUM_UP].join('\n')}
+compare() {
+  cd -P ${BASELINES_IN} && can_list && work=$(mktemp -d /run/jarvis-baseline.XXXXXX) || return
+  trap 'rm -rf "$work"' EXIT
+  taken=$(first_since "$1"); first=$PWD/$taken newest=$PWD/$(list_baselines | tail -n 1)
+  cd "$work" && mkdir copy && gzip -dc "$first/files.gz" >first && gzip -dc "$newest/files.gz" >newest || return
+  sort -u "$first/loaded" "$newest/loaded" >loaded && sort -u "$first/large" "$newest/large" >large && list_state >state || return
+  list_files ${LISTS_S} large | head -n ${2 * MOST_ENTRIES} | sort -S 16M -T . >present
+  ! grep -qx cut present && [ "$(wc -l <present)" -lt ${2 * MOST_ENTRIES} ] || return
+  sort -m -u -t "$tab" -k 1,1 first newest | comm -23 - present >lost && comm -13 first present >fresh || return
+  rm first newest present
+  sed -n 's,^mount \(/.\),\1,p' state "$first/state" "$newest/state" | cat - large >skipped
+  awk -F "$tab" '$2 == "d" && n++ < 5000 { print $1 }' fresh | xargs -rd '\n' stat -c "%W$tab%n" >births
+  awk -v taken="$taken" '${GROUP}' skipped births fresh lost >groups || return
+  for one in "$newest" "$first"; do tar -xzf "$one/etc.tar.gz" -C copy; done
+  find copy -type f -printf '/%P\t%s\t%Ts\n' >copies
+  awk '${FIND_SOURCES}' groups loaded copies $(find ${KEPT_IN}/versions -maxdepth 2 -name manifest) \
+    $(find /var/lib/dpkg -maxdepth 2 -name diversions -o -name '*.list' -o -name '*.md5sums') >sourced || return
+  merge_accounts
+  drop_sound >rows && date '+now %s' && sum_up
+}`
+
+/** Takes the time in seconds since which the first baseline counts. The running state goes by the newest one. */
+export const COMPARE_BASELINE = guestScript(
+  'baseline-compare',
+  `${COMPARE}
+if compare "$1"; then
+  comm -23 "$newest/state" state | head -n 100 | sed 's/^/gone /'
+  comm -13 "$newest/state" state | head -n 100 | sed 's/^/new /'
+  sed -n 's/^address /network /p' "$newest/state" | head -n 50
+  echo compared
+fi
+echo end`,
+)

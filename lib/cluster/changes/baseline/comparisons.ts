@@ -1,0 +1,103 @@
+/** Compares a machine with its baseline while one of its services fails, and remembers the result. */
+import { type Clock, hours, isWithin, seconds } from '../../../base/clock.ts'
+import { isPlainPath } from '../../../base/sanitize.ts'
+import { clockIn } from '../../inside/parse-services.ts'
+import type { Inside } from '../../inside/types.ts'
+import { hasEnded, type Machine, machineKey, runOn } from '../../machine.ts'
+import type { Ssh } from '../../ssh/ssh.ts'
+import type { Survey } from '../services/types.ts'
+import { COMPARE_BASELINE } from './compare-script.ts'
+import { type Comparison, type FileDifference, STATE_KINDS, type StateDifference } from './types.ts'
+
+export type Comparisons = {
+  /** Undefined while all services of the machine work, and if it has no baseline. */
+  of(key: string): Comparison | undefined
+  /** Throws if the machine does not answer. */
+  follow(machine: Machine, inside: Inside, survey: Survey | undefined): Promise<void>
+  /** The next look compares again. */
+  expire(key: string): void
+}
+
+/** A comparison takes seconds of processor time, so the pauses grow with the age of a failure, within these bounds. */
+const REST_MS = { least: seconds(45), most: hours(1) }
+
+const GROUP =
+  /^differs\t(\d{1,11})\t(deleted|moved|closed|changed)\t([^\t\n]+)\t(\d{1,7})\t(\d{1,7})\t([01])\t([\w+.-]{0,80})[^\t\n]*\t([^\t\n]*)\t([^\t\n]*)$/gm
+const STATE = new RegExp(`^(gone|new) (${STATE_KINDS.join('|')}) (.{1,200})$`, 'gm')
+
+/** A guest can write anything there. `at` is when the script has ended (ms). */
+export const parseFileDifferences = (output: string, at: number): FileDifference[] =>
+  [...output.matchAll(GROUP)].flatMap((row) => {
+    const [, time, how, path = '', count, lacking, hasShrunk, name, units = '', movedTo] = row
+    if (!isPlainPath(path) || (how === 'moved' && !isPlainPath(movedTo ?? ''))) return []
+    return {
+      how: how as FileDifference['how'],
+      path,
+      movedTo: movedTo || undefined,
+      at: clockIn(output, at)(seconds(Number(time))) ?? at,
+      count: Number(count),
+      lacking: Number(lacking),
+      hasShrunk: hasShrunk === '1',
+      package: name || undefined,
+      loadedBy: [...new Set(units.match(/\S+/g))],
+    }
+  })
+
+export const parseComparison = (
+  output: string,
+  since: number,
+  at: number,
+): Comparison | undefined => {
+  if (!hasEnded(output) || !/^compared$/m.test(output)) return undefined
+  const state = [...output.matchAll(STATE)].map(([, word, kind, text = '']) => ({
+    kind: kind as StateDifference['kind'],
+    isNew: word === 'new',
+    text,
+  }))
+  const networks = output.match(/(?<=^network )[\d.]{7,15}\/\d{1,2}(?= )/gm) ?? []
+  return { since, files: parseFileDifferences(output, at), state, networks }
+}
+
+/** Returns the last start that each of these services has proved, in seconds by the clock of their machine. */
+export const listProvedStarts = ({
+  services,
+  lagMs = 0,
+}: Pick<Survey, 'services' | 'lagMs'>): number[] =>
+  services.flatMap(({ provedAt }) => (provedAt ? Math.floor((provedAt - lagMs) / 1000) : []))
+
+type Entry = { failing: string; began: number; at: number; comparison: Comparison | undefined }
+
+export const createComparisons = (
+  ssh: Pick<Ssh, 'exec'>,
+  clock: Pick<Clock, 'now'>,
+): Comparisons => {
+  const entries = new Map<string, Entry>()
+  return {
+    of: (key) => entries.get(key)?.comparison,
+    async follow(machine, { examined, silentShares = [] }, survey) {
+      const key = machineKey(machine)
+      // A listing would hang at the mount point of such a share.
+      if (!examined || !survey || silentShares.length > 0) return void entries.delete(key)
+      const names = examined.services.map(({ name }) => name)
+      const failing = names.toSorted().join()
+      const known = entries.get(key)?.failing === failing ? entries.get(key) : undefined
+      const restMs = Math.max(REST_MS.least, known ? (known.at - known.began) / 2 : 0)
+      if (known && isWithin(known.at, Math.min(restMs, REST_MS.most), clock.now())) return
+      const at = clock.now()
+      const entry = { comparison: entries.get(key)?.comparison, began: at, ...known, failing, at }
+      entries.set(key, entry)
+      const services = survey.services.filter(({ name }) => names.includes(name))
+      const starts = listProvedStarts({ services, lagMs: survey.lagMs })
+      const since = starts.length > 0 ? Math.min(...starts) : 0
+      const { stdout } = await runOn(ssh, machine, { script: COMPARE_BASELINE, args: [`${since}`] })
+      const former = entry.comparison?.files ?? []
+      entry.comparison = parseComparison(stdout, since, clock.now())
+      // A repair that was undone has touched the file again.
+      for (const one of entry.comparison?.files ?? [])
+        one.at = former.find(({ how, path }) => how === one.how && path === one.path)?.at ?? one.at
+    },
+    expire(key) {
+      Object.assign(entries.get(key) ?? {}, { failing: undefined })
+    },
+  }
+}

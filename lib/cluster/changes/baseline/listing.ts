@@ -1,0 +1,64 @@
+/** The shell functions that list the files and the running state of a machine, for its baseline and for a comparison. */
+import { PRUNE_SECRETS } from '../../inside/node-secrets.ts'
+import { LIMIT } from '../../inside/script.ts'
+import { KEPT_IN } from '../types.ts'
+
+/** Debian with Home Assistant has 83,000 entries. */
+export const MOST_ENTRIES = 300_000
+
+/** Skipping these folders only saves time: they hold the layers of images, and what a boot deletes. */
+const SKIPPED = [
+  KEPT_IN,
+  '/tmp',
+  '/var/tmp',
+  '/var/lib/docker/overlay2',
+  '/var/lib/containerd/*.snapshotter.*',
+]
+
+/**
+ * `list_files SECONDS LARGE` prints `PATH TYPE MODE OWNER SIZE MTIME` with tabs for the system disk. A link has its target
+ * in place of a size. It enters none of the folders in the file LARGE, and prints `cut` if its time is up.
+ */
+const LIST_FILES = String.raw`list_files() (
+  seconds=$1 large=$(sed 's/[][*?\\]/\\&/g' "$2") IFS='
+'
+  set -- -false
+  for one in $large; do set -- "$@" -o -path "$one"; done
+  timeout -s KILL "$seconds" find / -xdev -mindepth 1 ${PRUNE_SECRETS} '(' -name '*[[:cntrl:]]*' ${SKIPPED.map((one) => `-o -path '${one}'`).join(' ')} ')' -prune -o \
+    -type f -printf '%p\tf\t%m\t%U:%G\t%s\t%Ts\n' -o -type l ! -lname '*[[:cntrl:]]*' -printf '%p\tl\t-\t%U:%G\t%l\n' -o \
+    -type d -printf '%p\td\t%m\t%U:%G\n' '(' "$@" ')' -prune
+  [ $? -le 1 ] || echo cut
+)`
+
+/** A link with a peer in another namespace carries nothing unless it has a bridge or an address. */
+const LIST_LINKS = `{ ip -o -4 address show; ip -o link show; } | awk '
+    { name = $2; sub(/[@:].*/, "", name) }
+    $3 == "inet" { has_address[name]; if (/ scope global /) print "address", $4, name; next }
+    $3 !~ /[<,]UP[,>]/ { print "link-down", name; next }
+    / link-netns/ && !/ master / && !(name in has_address) { print "loose-link", name }'`
+
+/** The kernel and Docker mount and unmount these places all the time. */
+const LIST_MOUNTS = String.raw`awk '$2 !~ /^\/(proc|sys|dev|run|var\/lib\/(docker|lxcfs))\// {
+    gsub(/\\040/, " ", $2); print "mount", $2; if ($4 ~ /^ro(,|$)/) print "read-only", $2 }' /proc/mounts`
+
+/** `list_state` prints `KIND TEXT`, without counters, times and the comments of rules. Each kind is one of `STATE_KINDS`. */
+const LIST_STATE = String.raw`list_state() {
+  {
+    ${LIST_LINKS}
+    ip -4 route show table all | sed -E '/table local/d; s/ (linkdown|expires [^ ]*|proto [^ ]*|scope [^ ]*|src [^ ]*)//g; s/^/route /'
+    ip -4 rule show | sed -E 's/^[0-9]+:[[:space:]]*/rule /'
+    $limit iptables-save | sed -nE 's/ -m comment --comment ("[^"]*"|[^ ]*)//; s/^:([^ ]*) DROP .*/-P \1 DROP/; /DROP|REJECT/s/^/firewall /p'
+    awk '$1 == "nameserver" { print "name-server", $2 }' /etc/resolv.conf
+    echo "host-name $(uname -n)"
+    ${LIST_MOUNTS}
+    awk -F : '{ print "user", $1, $3 }' /etc/passwd
+  } | sed 's/ *$//' | sort -u
+}`
+
+/** The find of BusyBox cannot print these fields, so `can_list` fails there. */
+export const LISTING = `exec 2>/dev/null
+set -f; umask 077; tab=$(printf '\\t')
+${[LIMIT, LIST_FILES, LIST_STATE].join('\n')}
+can_list() { find / -maxdepth 0 -printf ''; }
+list_baselines() { ls | grep -xE '[0-9]+' | sort -n; }
+first_since() { list_baselines | awk -v at="$1" '{ last = $1 } $1 >= at { exit } END { print last }'; }`

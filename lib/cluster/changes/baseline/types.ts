@@ -1,0 +1,53 @@
+/** What differs between a machine and its baseline. The baseline itself never leaves the machine. Times in ms. */
+import { KEPT_IN } from '../types.ts'
+
+export const BASELINES_IN = `${KEPT_IN}/baselines`
+
+/** Of these files, only the lines of the system's lost accounts go back. */
+export const ACCOUNT_FILES = ['/etc/passwd', '/etc/group']
+
+/**
+ * Files that have changed together, named by the topmost `path`. `closed`: it has another owner, or has lost a permission.
+ * `changed`: it has another content, or a link has another target.
+ */
+export type FileDifference = {
+  how: 'deleted' | 'moved' | 'closed' | 'changed'
+  path: string
+  /** Where a moved folder is now. */
+  movedTo?: string | undefined
+  /** Of a deletion, only the last change of the folder above it is known, which may be later. */
+  at: number
+  /** The number of its files, links and folders, and of those for which nothing has the former content. */
+  count: number
+  lacking: number
+  hasShrunk: boolean
+  package?: string | undefined
+  /** These units ran code from it when the baseline was taken. */
+  loadedBy: string[]
+}
+
+export const STATE_KINDS = [
+  'address',
+  'link-down',
+  'loose-link',
+  'route',
+  'rule',
+  'firewall',
+  'name-server',
+  'host-name',
+  'mount',
+  'read-only',
+  'user',
+] as const
+
+/** A line of the running state that only the machine has, or only its baseline. */
+export type StateDifference = { kind: (typeof STATE_KINDS)[number]; isNew: boolean; text: string }
+
+export type Comparison = {
+  /** It has asked for the first baseline since this time, which is in seconds by the clock of the machine. */
+  since: number
+  files: FileDifference[]
+  state: StateDifference[]
+  /** The addresses that the machine had, each with the length of its prefix. */
+  networks: string[]
+}

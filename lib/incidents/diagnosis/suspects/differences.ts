@@ -1,0 +1,139 @@
+/** Relates the files that differ from the baseline to a failing service, and joins them with its recorded changes. Pure. */
+import { basename } from 'node:path'
+import { minutes } from '../../../base/clock.ts'
+import { isBelow } from '../../../base/sanitize.ts'
+import { ACCOUNT_FILES, type FileDifference } from '../../../cluster/changes/baseline/types.ts'
+import { isCleared, type OpenChange, ROUNDING_MS, type SuspectInquiry } from './inquiry.ts'
+
+/** `log` has what the service has logged since it last worked. It is only searched, and never shown. */
+export type DifferenceInquiry = SuspectInquiry & {
+  differences: readonly FileDifference[]
+  log: string
+  failsInside: boolean
+}
+
+/** An updater replaces and moves files for about this long around the time that its version gets. */
+const UPDATES_MS = minutes(10)
+/** No package may need these files (Debian Policy 12.3). */
+const DOCUMENTS = '/usr/share/doc'
+const OF_DOCKER = /^(?:docker|containerd|runc)/
+
+/** A loader names a library by its link, such as libz.so.1 for libz.so.1.3, and Python a module with dots. */
+const isMeant = (word: string, { path, how }: FileDifference): boolean => {
+  if (word.startsWith('/') && (isBelow(word, path) || isBelow(`/usr${word}`, path))) return true
+  const [name, own] = [basename(word), basename(path)]
+  const isFileName = /\w[.]\w/.test(name) && (!word.startsWith('/') || name.includes('.so'))
+  if (isFileName && (own === name || (name.includes('.so') && own.startsWith(`${name}.`))))
+    return true
+  const module = `/${word.replaceAll('.', '/')}`
+  return how !== 'closed' && word.includes('.') && path.replace(/\.\w+$/, '').endsWith(module)
+}
+
+/** 3: it is what the decisive line is about. 2: that line names it. 1: another new line does. */
+const rateNaming = (one: FileDifference, { flaw, error, log }: DifferenceInquiry): number => {
+  const names = (text: string): boolean =>
+    (text.match(/[\p{L}\w./@+-]{2,}[\p{L}\w]/gu) ?? []).some((word) => isMeant(word, one))
+  const subject = flaw?.subject?.replace(/:\d+$/, '') ?? ''
+  const isModule = flaw?.kind === 'missing-program' && basename(one.path).split('.')[0] === subject
+  if (isModule || (subject && isMeant(subject, one))) return 3
+  if (names(error)) return 2
+  return one.lacking === 0 && names(log) ? 1 : 0
+}
+
+const isUsed = (one: FileDifference, { service }: DifferenceInquiry): boolean => {
+  const { name, kind, packages, libraries, mapped = [], roots, program } = service
+  if (one.loadedBy.includes(name)) return true
+  // What an application deletes of its own data looks like any other loss.
+  if (one.lacking > 0) return false
+  const needsDocker = kind === 'container' || name === 'docker.service'
+  if (needsDocker && [...one.loadedBy, one.package ?? ''].some((word) => OF_DOCKER.test(word)))
+    return true
+  if ([...packages, ...libraries, ...mapped].includes(one.package ?? '')) return true
+  const places = [...roots.map(({ path }) => path), ...Object.keys(program?.places ?? {})]
+  return places.some((place) => isBelow(one.path, place) || isBelow(place, one.path))
+}
+
+/** Nobody means to lose a file that a package or a kept program needs, or the end of one. */
+const isLoss = ({ how, path, hasShrunk, lacking }: FileDifference): boolean =>
+  lacking === 0 &&
+  (how === 'deleted' || hasShrunk || (how === 'changed' && ACCOUNT_FILES.includes(path)))
+
+const toChange = (group: readonly FileDifference[], naming: number, isOwn: boolean): OpenChange => {
+  const { path, how, movedTo, at } = group[0]!
+  return {
+    kind: 'difference',
+    changes: [],
+    subject: path,
+    difference: { how, movedTo, paths: [...new Set(group.map((one) => one.path))] },
+    at,
+    earliest: Math.min(...group.map((one) => one.at)),
+    naming,
+    isOwn,
+    canRevert: group.every(({ lacking }) => lacking === 0),
+  }
+}
+
+const MOST_TOGETHER = 50
+
+/** What has happened in the same way at the same time goes back together, as a certificate with its links. */
+const groupRelated = (related: readonly FileDifference[], inquiry: DifferenceInquiry) => {
+  const rated = related
+    .map((one) => ({ one, naming: rateNaming(one, inquiry) }))
+    .sort((a, b) => b.naming - a.naming)
+  const groups: { all: FileDifference[]; naming: number }[] = []
+  for (const { one, naming } of rated) {
+    const group = groups.find(
+      ({ all: [first, ...rest] }) =>
+        first!.how === one.how &&
+        first!.lacking + one.lacking === 0 &&
+        Math.abs(first!.at - one.at) <= ROUNDING_MS &&
+        (one.how !== 'changed' || (isLoss(one) && isLoss(first!))) &&
+        rest.length < MOST_TOGETHER - 1,
+    )
+    if (group) group.all.push(one)
+    else groups.push({ all: [one], naming })
+  }
+  return groups.map(({ all, naming }) => toChange(all, naming, true))
+}
+
+const covers = ({ path, movedTo = path }: FileDifference, { kind, subject }: OpenChange): boolean =>
+  kind === 'files' && (isBelow(subject, path) || isBelow(subject, movedTo))
+
+/** The record knows each save of a file, so it has the better way back, unless it lacks the content or sees only a part of a folder. */
+const givesWay = (recorded: OpenChange, one: FileDifference): boolean =>
+  covers(one, recorded) &&
+  one.lacking === 0 &&
+  (one.how === 'moved' || (one.how === 'deleted' && one.count > 1) || !recorded.canRevert)
+
+/** `recorded` are the open changes of the same service. */
+export const joinDifferences = (
+  recorded: readonly OpenChange[],
+  inquiry: DifferenceInquiry,
+): OpenChange[] => {
+  const updates = recorded.filter(({ kind, isOwn }) => kind !== 'files' && isOwn)
+  const isOfUpdate = (one: FileDifference): boolean =>
+    (!one.package || one.how === 'closed') &&
+    updates.some(({ at, earliest }) => one.at > earliest - UPDATES_MS && one.at < at + UPDATES_MS)
+  const open = inquiry.differences.filter(
+    (one) =>
+      !isBelow(one.path, DOCUMENTS) &&
+      !isCleared(one.at, inquiry) &&
+      !isOfUpdate(one) &&
+      recorded.every((change) => !covers(one, change) || givesWay(change, one)),
+  )
+  const isNamed = (one: FileDifference): boolean =>
+    rateNaming(one, inquiry) > 0 &&
+    (one.lacking === 0 || inquiry.flaw?.kind.startsWith('missing') === true)
+  const related = open.filter((one) => isNamed(one) || isUsed(one, inquiry))
+  const kept = recorded.filter((change) => !related.some((one) => givesWay(change, one)))
+  const found = [...kept, ...groupRelated(related, inquiry)]
+  // Jarvis cannot know all that a service opens, so the other losses are suspects if it fails and nothing else has changed.
+  if (found.some(({ isOwn, naming }) => isOwn || naming > 0) || !inquiry.failsInside) return found
+  const others = open.filter((one) => !related.includes(one)).sort((a, b) => b.at - a.at)
+  const losses = others.filter(isLoss).slice(0, MOST_TOGETHER)
+  const hidden = others.filter(
+    ({ how, lacking }) => lacking === 0 && (how === 'moved' || how === 'closed'),
+  )
+  const groups = [...hidden.map((one) => [one]), ...(losses.length > 0 ? [losses] : [])]
+  return [...found, ...groups.map((group) => toChange(group, 0, false))]
+}

@@ -1,0 +1,108 @@
+/** Selects the differences of the running state that fit an outage, and words them. Pure. */
+import { BlockList } from 'node:net'
+import { list } from '../../../base/format.ts'
+import { harmless, isBelow } from '../../../base/sanitize.ts'
+import type { Comparison, StateDifference } from '../../../cluster/changes/baseline/types.ts'
+import type { Diagnosis } from '../record.ts'
+
+/** `ports` are those of the failed checks. `paths` are the service's own, and those that its error names. */
+export type StateClues = { diagnosis: Diagnosis; ports: number[]; paths: string[] }
+
+const NETWORK = /\b((?:\d{1,3}\.){3}\d{1,3})(?:\/(\d{1,2}))?/g
+
+const overlaps = (a: string, b: string): boolean => {
+  const [one, other] = [a, b].map((text) => text.split('/'))
+  const block = new BlockList()
+  try {
+    block.addSubnet(one![0]!, Math.min(Number(one![1] ?? 32), Number(other![1] ?? 32)))
+    return block.check(other![0]!)
+  } catch {
+    return false
+  }
+}
+
+/** A ban of a stranger's address, or a rule for another port, has nothing to do with the outage. */
+const concerns = (text: string, { networks }: Comparison, { ports }: StateClues): boolean => {
+  const [first] = text.match(NETWORK) ?? []
+  const [, port] = /(?:[sd]ports?) (\d+)(?: |$)/.exec(text) ?? []
+  return (
+    (!first || networks.some((own) => overlaps(own, first))) &&
+    (!port || ports.length === 0 || ports.includes(Number(port)))
+  )
+}
+
+const fits = (one: StateDifference, comparison: Comparison, clues: StateClues): boolean => {
+  const { cause, flaw } = clues.diagnosis
+  const isCutOff = cause === 'blocked' || cause === 'dependency' || flaw?.kind === 'no-connection'
+  const failsInside = cause === 'crashed' || flaw !== undefined
+  switch (one.kind) {
+    case 'address':
+      return !one.isNew && (isCutOff || !failsInside)
+    case 'link-down':
+    case 'loose-link':
+      return one.isNew && (isCutOff || !failsInside)
+    case 'route':
+      return (isCutOff || !failsInside) && concerns(one.text, comparison, clues)
+    case 'rule':
+    case 'firewall':
+      return one.isNew && (isCutOff || !failsInside) && concerns(one.text, comparison, clues)
+    case 'mount':
+    case 'read-only':
+      return (
+        one.text !== '/' &&
+        (one.isNew || one.kind === 'mount') &&
+        clues.paths.some((path) => isBelow(path, one.text) || isBelow(one.text, path))
+      )
+    case 'name-server':
+      return one.isNew && (isCutOff || failsInside)
+    case 'host-name':
+      return one.isNew && failsInside
+    case 'user':
+      return !one.isNew && failsInside
+  }
+}
+
+/** The earlier kinds explain the later ones: a link that is down has lost its routes too. */
+const ORDER: readonly StateDifference['kind'][] = [
+  'link-down',
+  'loose-link',
+  'address',
+  'read-only',
+]
+
+export const selectStateDifferences = (
+  comparison: Comparison,
+  clues: StateClues,
+): StateDifference[] => {
+  const { cause } = clues.diagnosis
+  if (cause === 'stopped' || cause === 'wrong-check' || cause === 'certificate') return []
+  const fitting = comparison.state.filter((one) => fits(one, comparison, clues))
+  const first = ORDER.find((kind) => fitting.some((one) => one.kind === kind))
+  return fitting.filter(({ kind }) => !first || kind === first).slice(0, 3)
+}
+
+const describe = ({ kind, isNew, text }: StateDifference): string => {
+  const shown = harmless(text, 120)
+  const [first, second] = shown.split(' ')
+  const end = isNew ? 'is new' : 'is gone'
+  const sentences: Record<StateDifference['kind'], string> = {
+    address: `${second} has lost its address ${first}`,
+    'link-down': `the link ${shown} is down`,
+    'loose-link': `the link ${shown} belongs to no bridge`,
+    route: `the route "${shown}" ${end}`,
+    rule: `the routing rule "${shown}" ${end}`,
+    firewall: `the firewall rule "${shown}" ${end}`,
+    'name-server': `the name server ${shown} ${end}`,
+    'host-name': `the host name is now ${shown}`,
+    mount: isNew ? `a new mount hides ${shown}` : `${shown} is no longer mounted`,
+    'read-only': `${shown} is mounted read-only`,
+    user: `there is no longer a user ${first} with the number ${second}`,
+  }
+  return sentences[kind]
+}
+
+export const describeStateDifferences = (differences: readonly StateDifference[]): string =>
+  `Unlike when it worked, ${list(differences.map(describe))}.`
+
+/** Accounts lie in a file, so no boot brings one back. */
+export const mayEndWithBoot = ({ kind }: StateDifference): boolean => kind !== 'user'

@@ -1,0 +1,52 @@
+/** Adds to an outage how the running state of its machine differs from the baseline. Pure. */
+import { seconds } from '../../../base/clock.ts'
+import { isServiceOutage } from '../../../base/sentences/problem.ts'
+import { findMachine } from '../../../cluster/state/machines.ts'
+import { isListedIn } from '../../diagnosis/evidence/groups.ts'
+import { isSameService } from '../../diagnosis/evidence/target.ts'
+import { isStrong, listDiagnoses, listSuspects } from '../../diagnosis/record.ts'
+import { findPassedAt } from '../../diagnosis/suspects/inside.ts'
+import {
+  describeStateDifferences,
+  mayEndWithBoot,
+  selectStateDifferences,
+} from '../../diagnosis/suspects/running-state.ts'
+import type { Problem } from '../problems.ts'
+import type { Scene } from '../types.ts'
+import { pageLine } from '../words.ts'
+
+export const withRunningState = (problem: Problem, scene: Scene): Problem => {
+  const { object, outage } = problem
+  const comparison = scene.changes?.surveyor?.comparisons.of(object)
+  const [diagnosis] = listDiagnoses(problem)
+  if (!comparison || !outage || !diagnosis || !isServiceOutage(problem)) return problem
+  if (listSuspects(problem).some(isStrong) || outage.restraint === 'may-be-meant') return problem
+  const {
+    roots = [],
+    volumes = [],
+    program,
+  } = scene.changes
+    ?.surveyOf(object)
+    ?.services.find((one) => isSameService(one, diagnosis.service)) ?? {}
+  const paths = [
+    ...roots.map(({ path }) => path),
+    ...volumes,
+    ...Object.keys(program?.places ?? {}),
+  ]
+  const ports = (scene.checks ?? [])
+    .filter((one) => isListedIn(problem, one))
+    .flatMap(({ check }) => check.port ?? [])
+  const clues = { diagnosis, ports, paths: paths.concat(diagnosis.flaw?.subject ?? []) }
+  const differences = selectStateDifferences(comparison, clues)
+  if (differences.length === 0) return problem
+  // What has come with a boot would come again with the next one.
+  const bootedAt = scene.now - seconds(findMachine(scene.snapshot, object)?.uptime ?? 0)
+  const hasDrifted = bootedAt < findPassedAt(problem, scene) && differences.some(mayEndWithBoot)
+  const changed = describeStateDifferences(differences)
+  return {
+    ...problem,
+    outage: { ...outage, hasDrifted },
+    words: { ...problem.words, changed },
+    evidence: [...problem.evidence, pageLine('What differs', changed)],
+  }
+}

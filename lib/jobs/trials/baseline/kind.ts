@@ -1,0 +1,120 @@
+/** The kind that puts groups of files back as the baseline of their machine has them. */
+import { count, someOf } from '../../../base/format.ts'
+import { COMPARE_BASELINE } from '../../../cluster/changes/baseline/compare-script.ts'
+import {
+  listProvedStarts,
+  parseComparison,
+  parseFileDifferences,
+} from '../../../cluster/changes/baseline/comparisons.ts'
+import type { FileDifference } from '../../../cluster/changes/baseline/types.ts'
+import { findArea } from '../../../cluster/changes/node-files.ts'
+import { machineKey } from '../../../cluster/machine.ts'
+import { SET_PERMISSIONS } from '../files/permission-scripts.ts'
+import { RETURN_FILES, WRITE_FILES } from '../files/scripts.ts'
+import { locateKept } from '../home-assistant/supervisor.ts'
+import { requireWritable } from '../node/access.ts'
+import { refuse, refuseFor, runScript } from '../run.ts'
+import { toWord } from '../services.ts'
+import type { InGuest, TrialKind, TrialRequest, TrialRun } from '../types.ts'
+import { EMPTY_FOLDERS, KEEP_DIFFERENCES, MOVE_FOLDERS } from './scripts.ts'
+
+type Group = Pick<FileDifference, 'how' | 'path' | 'movedTo' | 'count'>
+
+/** `since` is that of the comparison. `stops` has the services that are stopped for a move, as `KIND:NAME`. */
+export type BaselinePart = { since: number; groups: Group[]; stops: string[] }
+
+const toGroup = ({ how, path, movedTo, count }: Group): Group => ({ how, path, movedTo, count })
+
+const listPaths = ({ groups }: BaselinePart, ...hows: Group['how'][]): string[] =>
+  groups.filter(({ how }) => hows.includes(how)).map(({ path }) => path)
+
+const describeStep = ({ how, path, movedTo, count: entries, package: name }: FileDifference) => {
+  if (how === 'moved') return `move ${movedTo} back to ${path}`
+  if (how === 'closed') return `give ${path} its former owner and mode`
+  const below = entries > 1 ? ` with the ${count(entries - 1, 'entry', 'entries')} in it` : ''
+  return `put back ${path}${below}${name ? ` from the package ${name}` : ''}`
+}
+
+/** A node's own files take effect in their own ways, and some need the timer that takes them back. */
+const requirePlainFile = (at: InGuest, path: string): void => {
+  requireWritable(at, path)
+  if (at.guest.ref.kind === 'node' && findArea(path))
+    throw refuse('closed-file', `${path} belongs to the node itself. Revert its change instead.`)
+}
+
+const findSince = ({ site, guest, service }: TrialRequest): number => {
+  const key = machineKey(guest.ref)
+  const { services = [], lagMs } = site.changes.surveyOf(key) ?? {}
+  const own = services.filter(({ name }) => name === service?.name)
+  const [start = 0] = listProvedStarts({ services: own, lagMs })
+  return site.changes.surveyor?.comparisons.of(key)?.since ?? start
+}
+
+const plan: TrialKind<BaselinePart>['plan'] = async (request) => {
+  const { differences: paths, site, service } = request
+  if (!paths) return undefined
+  const since = findSince(request)
+  const output = await runScript(request, COMPARE_BASELINE, [`${since}`])
+  const comparison = parseComparison(output, since, site.clock.now())
+  if (!comparison) throw refuseFor('no-baseline', '')
+  const groups = comparison.files.filter(({ path }) => paths.includes(path))
+  if (groups.length === 0) return undefined
+  for (const { path, movedTo = path, lacking } of groups) {
+    for (const one of [path, movedTo]) requirePlainFile(request, one)
+    if (lacking > 0) throw refuseFor('no-source', path)
+  }
+  const steps = groups.map(describeStep)
+  const moved = groups.filter(({ how }) => how === 'moved').map(({ path }) => path)
+  const stops = service && moved.length > 0 ? [toWord(service)] : []
+  return {
+    part: { since, groups: groups.map(toGroup), stops },
+    title: `Put back ${someOf([...new Set(groups.map(({ path }) => path))])}`,
+    button: 'Put back',
+    summary: `Jarvis will ${someOf(steps)}. It keeps what it replaces in ${locateKept(request)}.`,
+    calls: steps,
+    starts: [],
+    warnings: moved.map(
+      (path) => `If there is a new folder ${path}, it is set aside with all that it holds.`,
+    ),
+  }
+}
+
+/** The next look shows what still differs. */
+const expire = ({ site, guest }: TrialRun): void =>
+  site.changes.surveyor?.comparisons.expire(machineKey(guest.ref))
+
+export const baselineKind: TrialKind<BaselinePart> = {
+  plan,
+  async keep(run, part) {
+    const words = part.groups.map(({ how, path }) => `${how}:${path}`)
+    const output = await runScript(run, KEEP_DIFFERENCES, [run.folder, `${part.since}`, ...words])
+    const found = parseFileDifferences(output, 0).map((one) => JSON.stringify(toGroup(one)))
+    const other = part.groups.find((one) => !found.includes(JSON.stringify(toGroup(one))))
+    if (other) throw refuseFor('changed', other.path)
+    return listPaths(part, 'changed').length > 0
+      ? `What Jarvis has replaced is kept in ${run.folder}/files.`
+      : ''
+  },
+  async change(run, part) {
+    const written = listPaths(part, 'deleted', 'changed')
+    if (written.length > 0) await runScript(run, WRITE_FILES, [run.folder, ...written])
+    if (listPaths(part, 'closed').length > 0)
+      await runScript(run, SET_PERMISSIONS, [run.folder, 'new'])
+    if (listPaths(part, 'moved').length > 0)
+      await runScript(run, MOVE_FOLDERS, [run.folder, 'back', ...part.stops])
+    expire(run)
+  },
+  async undo(run, part) {
+    if (listPaths(part, 'moved').length > 0)
+      await runScript(run, MOVE_FOLDERS, [run.folder, 'away', ...part.stops])
+    if (listPaths(part, 'closed').length > 0)
+      await runScript(run, SET_PERMISSIONS, [run.folder, 'kept'])
+    await runScript(run, EMPTY_FOLDERS, [run.folder, ...listPaths(part, 'deleted')])
+    const written = listPaths(part, 'deleted', 'changed')
+    const output = await runScript(run, RETURN_FILES, [run.folder, ...written])
+    expire(run)
+    return /^later$/m.test(output)
+      ? `A version that was written in the meantime is kept in ${run.folder}/later.`
+      : undefined
+  },
+}

@@ -1,0 +1,116 @@
+/** The scripts that gather the former content of differences, and that move folders. The kinds for files and permissions do the rest. */
+import { COMPARE } from '../../../cluster/changes/baseline/compare-script.ts'
+import { guestScript } from '../../../cluster/machine.ts'
+import { CONTROL_SERVICE } from '../../../cluster/service-control.ts'
+import { FILE_FUNCTIONS } from '../files/scripts.ts'
+
+/** `unpack SOURCE ARCHIVE` takes the members on its input out of a package or a kept program. */
+const UNPACK = `untar() { tar -x -C "$folder/unpacked" --no-recursion --no-unquote --verbatim-files-from -T "$work/members" "$@"; }
+unpack() (
+  cat >"$work/members"
+  [ "$1" = package ] || { untar -zf "$2"; exit; }
+  file=$(find_deb "$2")
+  if [ ! -f "$file" ]; then
+    cd "$folder/unpacked" && timeout 300 apt-get -qq -o APT::Sandbox::User=root download "$file" && file=$folder/unpacked/.deb &&
+      find . -maxdepth 1 -name '*_*.deb' -exec mv {} "$file" ';' || exit
+  fi
+  dpkg-deb --fsys-tarfile "$file" | untar -f -
+)`
+
+/** The shell's `read` skips empty fields between tabs, so these get a dash. */
+const BUILD = `build() {
+  awk -F "$tab" -v OFS="$tab" '$1 ~ /deleted|changed/ { for (i = 1; i <= 16; i++) if ($i == "") $i = "-"; print $3, $4, $5, $6, $7, $13, $15, $16 }' chosen |
+    while IFS=$tab read -r path type mode owner size source member sum; do
+      new=$folder/new$path
+      [ -d "\${new%/*}" ] || mkdir -p "\${new%/*}"
+      case $type$source in
+        d*) mkdir "$new" ;;
+        l*) ln -s -- "$size" "$new" ;;
+        fcopy) mv "copy$path" "$new" ;;
+        *) [ ! -L "$folder/unpacked/$member" ] && mv "$folder/unpacked/$member" "$new" &&
+          if [ "$source" = package ]; then [ "$(md5sum <"$new")" = "$sum  -" ]; else [ "$(stat -c %s "$new")" = "$size" ]; fi
+      esac && chown -h "$owner" "$new" && { [ "$type" = l ] || chmod "0000$mode" "$new"; } || { echo "$path"; exit 1; }
+    done
+}`
+
+/**
+ * Takes the folder of the job, the time for `compare`, and `HOW:PATH` for each group. It prints the comparison, and
+ * leaves new/ and files/ as `KEEP_FILES` does, the list of `KEEP_PERMISSIONS`, and the list `moves`.
+ */
+export const KEEP_DIFFERENCES = guestScript(
+  'baseline-keep',
+  `${[FILE_FUNCTIONS, COMPARE, UNPACK, BUILD].join('\n')}
+folder=$1 since=$2; shift 2
+give_up() { rm -rf "$folder"; refuse "$@"; }
+rm -rf "$folder" && mkdir -p "$folder/unpacked" || refuse no-room "$folder"
+compare "$since" || give_up no-baseline
+printf '%s\\n' "$@" | awk -F "$tab" 'FILENAME != "rows" { wanted[$0]; next } $1 ":" $2 in wanted' - rows >chosen
+awk -F "$tab" '$13 ~ /package|program/ && !seen[$14]++ { print $13, $14 }' chosen | while read -r source archive; do
+  awk -F "$tab" -v archive="$archive" '$13 != "baseline" && $14 == archive { print $15 }' chosen | unpack "$source" "$archive"
+done
+failed=$(build) || give_up no-source "$failed"
+rm -rf "$folder/unpacked"
+awk -F "$tab" '$1 == "closed" { print $10, $9, $6, $5, $3 }' chosen >"$folder/permissions" &&
+  awk -F "$tab" '$1 == "moved" && !seen[$2]++ { print $12 FS $2 }' chosen >"$folder/moves" || give_up no-room "$folder"
+for group; do
+  path=\${group#changed:}
+  [ "$path" != "$group" ] || continue
+  enter "\${path%/*}" || give_up link "$path"
+  copy_to "./\${path##*/}" "$folder/files$path" || give_up no-room "$folder"
+done
+flush "$folder"
+echo end`,
+)
+
+/**
+ * Takes the folder of the job, `back` or `away`, and the services as `KIND:NAME`. They are stopped first, because one
+ * that has started without its folder would save its empty state into it. A folder that was made again is set aside.
+ */
+export const MOVE_FOLDERS = guestScript(
+  'baseline-move',
+  `${FILE_FUNCTIONS}
+${CONTROL_SERVICE}
+folder=$1 way=$2 tab=$(printf '\\t'); shift 2
+exec 9<"$folder/moves" && flock 9 || refuse changed "$folder"
+for service; do
+  [ "$service" = "unit:\${service#*:}" ] || [ "$(docker container inspect --format '{{.HostConfig.AutoRemove}}' "\${service#*:}")" != true ] ||
+    refuse temporary "\${service#*:}"
+done
+for service; do control stop "$service"; done
+exists() { [ -e "$1" ] || [ -L "$1" ]; }
+move() {
+  enter "\${1%/*}" && [ ! -L "$1" ] && exec 8<. && enter "\${2%/*}" || refuse link "$1"
+  ! exists "$2" && mv -T "/proc/self/fd/8/\${1##*/}" "./\${2##*/}" || refuse unwritable "$2"
+}
+while IFS=$tab read -r present former; do
+  aside=$folder/replaced$former
+  if [ "$way" = back ] && exists "$present"; then
+    ! exists "$former" || { mkdir -p "\${aside%/*}" && move "$former" "$aside"; }
+    move "$present" "$former"
+  elif [ "$way" = away ]; then
+    exists "$present" || move "$former" "$present"
+    exists "$former" || ! exists "$aside" || move "$aside" "$former"
+  fi
+done <&9
+flush "$folder"
+echo end`,
+)
+
+/** Takes the folder of the job and the paths that were deleted. It empties those folders again, but leaves what has changed in them. */
+export const EMPTY_FOLDERS = guestScript(
+  'baseline-empty',
+  `${FILE_FUNCTIONS}
+folder=$1; shift
+for top; do
+  grep -qxF "$top" "$folder/written" || continue
+  find "$folder/new$top" -mindepth 1 -depth | while IFS= read -r new; do
+    path=\${new#"$folder/new"}; name=./\${new##*/}
+    enter "\${path%/*}" || continue
+    if [ -L "$new" ]; then [ "$(readlink "$new")" != "$(readlink "$name")" ] || rm "$name"
+    elif [ -d "$new" ]; then rmdir "$name"
+    elif [ -f "$name" ] && cmp -s "$new" "$name"; then rm "$name"
+    fi
+  done
+done
+echo end`,
+)

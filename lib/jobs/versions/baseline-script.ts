@@ -1,0 +1,72 @@
+/** The script that takes the baseline of a machine, and deletes the baselines that no service needs any more. */
+import { LISTING, MOST_ENTRIES } from '../../cluster/changes/baseline/listing.ts'
+import { BASELINES_IN } from '../../cluster/changes/baseline/types.ts'
+import { KEEPING_MARK } from '../../cluster/inside/activity.ts'
+import { guestScript } from '../../cluster/machine.ts'
+import { KEEPS_FREE_PERCENT } from './room.ts'
+
+export const TAKES_S = 300
+const MOST_LARGE_FOLDERS = 4
+const MOST_BASELINES = 6
+const MOST_COPIED_KIB = 20_000
+
+/** Prints the deepest folder that holds more than half of the entries outside /usr. */
+const FIND_LARGE = String.raw`!/^\/usr\// { all++; for (path = $1; sub(/\/[^\/]*$/, "", path) && path != ""; ) count[path]++ }
+END { for (path in count) if (count[path] > all / 2 && length(path) > length(found)) found = path; print found }`
+
+/** A folder with very many files holds data, so a listing that gets too long is repeated without it. */
+const LIST_WITHIN_LIMITS = `list_within_limits() {
+  for try in $(seq 0 ${MOST_LARGE_FOLDERS}); do
+    list_files ${TAKES_S / (MOST_LARGE_FOLDERS + 2)} large | head -n ${MOST_ENTRIES} >listed || return
+    ! grep -qx cut listed || return
+    [ "$(wc -l <listed)" -ge ${MOST_ENTRIES} ] || return 0
+    awk -F "$tab" '${FIND_LARGE}' listed | grep . >>large || return
+  done
+  return 1
+}`
+
+/** Prints `UNIT PATH` for the code that each unit runs. The processes of a node's guests lie in other control groups. */
+const LIST_LOADED = String.raw`list_loaded() {
+  (set +f; grep -s '^0::/system.slice/.*[.]service' /proc/[0-9]*/cgroup) | awk -F / '
+    { for (i = 5; $i !~ /[.]service$/ && i < NF; ) i++; unit = $i; maps = "/proc/" $3 "/maps" }
+    ++count[unit] <= 10 {
+      while ((getline line <maps) > 0) if (line ~ /^[^ ]* ..x/ && sub(/^[^\/]*\//, "/", line)) print unit "\t" line
+      close(maps)
+    }' | sort -u
+}`
+
+/** Only what every user of the machine may read is copied. */
+const COPY_ETC = `copy_etc() {
+  find /etc -xdev ! -perm -004 -prune -o -name '*[[:cntrl:]]*' -prune -o -type f -size -256k -printf '%k etc/%P\\n' |
+    awk '(sum += $1) < ${MOST_COPIED_KIB}' | cut -d ' ' -f 2- |
+    tar -C / -c -I 'gzip -1' -f "$PWD/etc.tar.gz" --numeric-owner --no-unquote --verbatim-files-from -T -
+  [ $? -le 1 ]
+}`
+
+/**
+ * Takes `take` and the last proved start of each service, in seconds. The first baseline after such a start stays,
+ * because a later one may hold damage that shows only at the next start. `drop` deletes all baselines.
+ */
+export const TAKE_BASELINE = guestScript(
+  'baseline-take',
+  `${[LISTING, LIST_WITHIN_LIMITS, LIST_LOADED, COPY_ETC].join('\n')}
+export ${KEEPING_MARK}=1
+{ renice -n 19 -p $$; ionice -c 3 -p $$; } >/dev/null
+has_room() { df -Pk . | awk 'NR == 2 && ($4 * 100 > $2 * ${KEEPS_FREE_PERCENT} || $4 > 2 ^ 22) { found = 1 } END { exit !found }'; }
+take() (
+  has_room && mkdir .half && cd .half && : >large && list_state >state && list_loaded >loaded && list_within_limits &&
+    sort -S 16M -T . -o listed listed && gzip -1 <listed >files.gz && rm listed && copy_etc && { sync -f . || :; }
+)
+if [ "$1" = drop ]; then rm -rf ${BASELINES_IN}; echo end; exit; fi
+shift
+can_list && mkdir -p ${BASELINES_IN} && cd -P ${BASELINES_IN} && exec 9<. && flock -n 9 || { echo end; exit; }
+rm -rf .half
+now=$(date +%s)
+if take && rm -rf $(list_baselines | awk -v now="$now" '$1 >= now') && mv .half "$now"; then
+  needed=$(for at; do first_since "$at"; done | sort -nu | head -n ${MOST_BASELINES - 1})
+  rm -rf $(list_baselines | grep -vxF -e "$now" -e "$needed")
+fi
+rm -rf .half
+[ -z "$(list_baselines)" ] || echo exists
+echo end`,
+)

@@ -1,0 +1,204 @@
+/** Takes baselines, compares with them and puts differences back, in a real shell with the real dpkg. */
+import * as assert from 'uvu/assert'
+import { COMPARE_BASELINE } from '../../../../lib/cluster/changes/baseline/compare-script.ts'
+import { parseComparison } from '../../../../lib/cluster/changes/baseline/comparisons.ts'
+import { MOST_ENTRIES } from '../../../../lib/cluster/changes/baseline/listing.ts'
+import { BASELINES_IN } from '../../../../lib/cluster/changes/baseline/types.ts'
+import { baselineKind } from '../../../../lib/jobs/trials/baseline/kind.ts'
+import { TAKE_BASELINE } from '../../../../lib/jobs/versions/baseline-script.ts'
+import { openBaselineRoot } from '../../../support/baseline-root.ts'
+import { missing, suiteNeeding } from '../../../support/requirements.ts'
+
+const test = suiteNeeding('the baseline', process.getuid?.() === 0 ? missing('dpkg') : 'root')
+
+let root: ReturnType<typeof openBaselineRoot>
+const sh = (script: string, ...args: string[]): string => root.sh(script, ...args)
+const compare = (since = 0, first = '') =>
+  parseComparison(sh(`${first}\n${COMPARE_BASELINE}`, `${since}`), since, Date.now())
+const listGroups = (since = 0): string[] =>
+  compare(since)!
+    .files.map((one) =>
+      [one.how, one.path, one.movedTo, one.count, one.lacking && 'lacking']
+        .filter(Boolean)
+        .join(' '),
+    )
+    .sort()
+/** The name of a baseline is its time, so this lets it be older than what a test does next. */
+const take = (age: number, ...starts: string[]): void => {
+  assert.is(sh(TAKE_BASELINE, 'take', ...starts), 'exists\nend\n')
+  sh(`cd ${BASELINES_IN}; name=$(ls | sort -n | tail -n 1); mv "$name" $((name - ${age}))`)
+}
+const describeDisk = (): string =>
+  sh(`find /opt /etc /srv -printf '%p %y %m %U:%G %l\\n' -type f -exec md5sum {} + | sort`)
+
+const site = {
+  clock: { now: Date.now },
+  changes: { surveyOf: () => undefined },
+  insideOf: () => undefined,
+  ssh: { exec: async (_, [, , script, , ...args]) => ({ stdout: sh(script, ...args) }) },
+}
+const run = {
+  site,
+  guest: { label: 'pve', ref: { kind: 'node', node: 'pve' } },
+  folder: '/var/backups/job',
+}
+const plan = (...differences: string[]) => baselineKind.plan({ ...run, differences })
+const listRule = (work: Promise<unknown>) =>
+  work.then(
+    () => 'none',
+    (error) => error.details.rule,
+  )
+
+test.before.each(() => {
+  root = openBaselineRoot()
+  root.install('1')
+  sh(`umask 022; mkdir -p /srv/data/old /srv/site/1 /srv/site/2; ln -s 1 /srv/site/current
+    for name in db old/a old/b; do seq 50 >/srv/data/$name; done; chown -R 900:900 /srv/data
+    echo 'key Quince7Jam' >/etc/secret; chmod 600 /etc/secret; mkdir -m 700 /etc/private; echo Quince7Jam >/etc/private/key
+    find /etc /srv -exec touch -hd '1 day ago' {} +`)
+  take(100)
+})
+test.after.each(() => root.close())
+
+test('what applications, upgrades and additions do is no difference', () => {
+  root.install('2')
+  sh(`touch /opt/shop/shop /etc/shop.conf; echo more >>/srv/data/db; : >/srv/data/old/a; echo new >/etc/new
+    chmod 777 /srv/site; echo x >'/srv/line
+break'`)
+  assert.equal(listGroups(), [])
+})
+
+test('only root reads a baseline, and it holds no secret', () => {
+  assert.is(sh(`find ${BASELINES_IN} -perm /077`), '')
+  assert.is(sh(`gzip -dc ${BASELINES_IN}/*/*.gz | grep -ac -e Quince7Jam -e 'port 80'`), '1\n')
+  assert.is(sh(`${TAKE_BASELINE}`, 'drop') + sh(`ls ${BASELINES_IN}`), 'end\n')
+})
+
+const DAMAGES: [string, string[]][] = [
+  ['rm /opt/shop/shop', ['deleted /opt/shop/shop 1']],
+  [': >/opt/shop/libjam.so.1', ['changed /opt/shop/libjam.so.1.2 1']],
+  ['sed -i s/1/7/ /opt/shop/shop; touch -d tomorrow /opt/shop/shop', ['changed /opt/shop/shop 1']],
+  ['rm -r /opt/shop', ['deleted /opt/shop 8']],
+  [': >/etc/shop.conf', ['changed /etc/shop.conf 1']],
+  ['ln -sfn 2 /srv/site/current', ['changed /srv/site/current 1']],
+  [
+    'chown -R 0 /srv/data; chmod 0 /opt/shop/shop',
+    ['closed /opt/shop/shop 1', 'closed /srv/data 5'],
+  ],
+  ['mv /srv/data /opt/elsewhere', ['moved /srv/data /opt/elsewhere 5']],
+  [
+    'mv /srv/data /srv/data.old; mkdir /srv/data; : >/srv/data/fresh',
+    ['moved /srv/data /srv/data.old 4'],
+  ],
+]
+for (const [damage, groups] of DAMAGES)
+  test(`"${damage}" is found, put back and undone, each also twice`, async () => {
+    const sound = describeDisk()
+    sh(damage)
+    const damaged = describeDisk()
+    const found = listGroups()
+    assert.equal(
+      found.filter((one) => !one.startsWith('closed /srv/data 1')),
+      groups,
+    )
+    const { part } = await plan(...groups.map((one) => one.split(' ')[1]))
+    await baselineKind.keep(run, part)
+    assert.is(describeDisk(), damaged)
+    for (const _ of [1, 2]) await baselineKind.change(run, part)
+    assert.is(describeDisk(), sound)
+    assert.equal(listGroups(), [])
+    for (const _ of [1, 2]) await baselineKind.undo(run, part)
+    assert.is(describeDisk(), damaged)
+  })
+
+test('what has no source is refused before the click, and a damaged package before the change', async () => {
+  sh('rm /srv/data/db /etc/secret /opt/shop/shop')
+  assert.equal(listGroups(), [
+    'deleted /etc/secret 1 lacking',
+    'deleted /opt/shop/shop 1',
+    'deleted /srv/data/db 1 lacking',
+  ])
+  assert.is(await listRule(plan('/srv/data/db')), 'no-source')
+  const { part } = await plan('/opt/shop/shop')
+  sh("sed -i '/opt.shop.shop$/s/^.../fff/' /var/lib/dpkg/info/shop.md5sums")
+  assert.is(await listRule(baselineKind.keep(run, part)), 'no-source')
+  sh('rm /var/cache/apt/archives/*')
+  assert.is(await listRule(plan('/opt/shop/shop')), 'no-source')
+})
+
+test('a lost account of the system returns, and the accounts of people stay as they are', async () => {
+  sh('echo gone:x:1000:1000::/:/bin/sh >>/etc/passwd')
+  take(50)
+  sh('sed -i s/^gone:x:1000/new:x:1001/ /etc/passwd')
+  const now = Math.floor(Date.now() / 1000) - 70
+  assert.equal(listGroups(now), [])
+  sh('sed -i /^shop/d /etc/passwd')
+  const { part } = await plan('/etc/passwd')
+  await baselineKind.keep(run, part)
+  await baselineKind.change(run, part)
+  assert.is(sh('cut -d : -f 1,3 /etc/passwd'), 'root:0\nnew:1001\nshop:900\n')
+})
+
+test('a link does not come back without its file', () => {
+  sh('mkdir /etc/live; ln -s ../private/key /etc/live/key')
+  take(50)
+  sh('rm -r /etc/live /etc/private')
+  assert.equal(listGroups(), ['deleted /etc/live 2 lacking', 'deleted /etc/private 2 lacking'])
+})
+
+test('a new release beside a deleted one is no move, and a folder that has become a link is not lost', () => {
+  sh(`cp -a /srv/data /srv/data-2; echo 2 >/srv/data-2/db; rm -r /srv/data
+    mv /opt/shop/pages /tmp/pages; ln -s /tmp/pages /opt/shop/pages`)
+  assert.equal(listGroups(), ['deleted /srv/data 5 lacking'])
+})
+
+test('a folder from which only some files have moved does not give way', async () => {
+  sh('mkdir /srv/archive; mv /srv/data/db /srv/archive')
+  assert.is(await listRule(plan('/srv/data')), 'no-source')
+})
+
+test('a mount hides files without deleting them, and the running state names it', () => {
+  const { files, state } = compare(
+    0,
+    `mount -t tmpfs none /opt/shop; hostname other; ip rule add sport 80 prohibit; sed -i /^shop/d /etc/passwd`,
+  )!
+  assert.equal(
+    files.map(({ path }) => path),
+    ['/etc/passwd'],
+  )
+  assert.equal(
+    state
+      .filter(({ kind, isNew }) => isNew || kind === 'user')
+      .map(({ kind, text }) => `${kind} ${text}`),
+    ['user shop 900', 'host-name other', 'mount /opt/shop', 'rule from all sport 80 prohibit'],
+  )
+})
+
+test('a later baseline does not hide damage from a service that has not started since', () => {
+  const [early, late] = [200, 60].map((ago) => Math.floor(Date.now() / 1000) - ago)
+  sh('rm /opt/shop/shop')
+  for (const age of [50, 40, 30]) take(age, `${early}`)
+  assert.is(sh(`ls ${BASELINES_IN} | wc -l`), '2\n')
+  assert.equal(listGroups(early), ['deleted /opt/shop/shop 1'])
+  assert.equal(listGroups(late), [])
+})
+
+test('a folder with too many files is left out, and the rest is still compared', () => {
+  sh('mkdir -p /srv/photos/all; cd /srv/photos/all; seq 300 | xargs touch')
+  sh(TAKE_BASELINE.replaceAll(`${MOST_ENTRIES}`, '200'), 'take')
+  sh('rm /srv/photos/all/7 /opt/shop/shop')
+  assert.is(sh(`cat ${BASELINES_IN}/*/large`), '/srv/photos/all\n')
+  assert.equal(listGroups(), ['deleted /opt/shop/shop 1'])
+})
+
+test('a baseline that is damaged or missing gives no result, and a full disk still gives one', () => {
+  sh('rm /opt/shop/shop; cat /dev/zero >/tmp/fill')
+  assert.equal(listGroups(), ['deleted /opt/shop/shop 1'])
+  assert.is(sh(TAKE_BASELINE, 'take'), 'exists\nend\n')
+  sh(`truncate -s -20 ${BASELINES_IN}/*/files.gz`)
+  assert.is(compare(), undefined)
+  sh(`rm -r ${BASELINES_IN}/*`)
+  assert.is(compare(), undefined)
+})
+
+test.run()

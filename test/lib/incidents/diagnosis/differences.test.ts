@@ -1,0 +1,121 @@
+/** Which differences from the baseline become suspects, and which never do. */
+import * as assert from 'uvu/assert'
+import { hours } from '../../../../lib/base/clock.ts'
+import { joinDifferences } from '../../../../lib/incidents/diagnosis/suspects/differences.ts'
+import {
+  describeStateDifferences,
+  selectStateDifferences,
+} from '../../../../lib/incidents/diagnosis/suspects/running-state.ts'
+import { decideStep } from '../../../../lib/incidents/repairs/decide.ts'
+import { suite } from '../../../support/uvu.ts'
+
+const test = suite('differences from the baseline')
+
+const NOW = hours(100)
+const service = {
+  kind: 'unit',
+  name: 'shop.service',
+  packages: ['shop'],
+  libraries: [],
+  roots: [{ scope: 'top', path: '/var/lib/shop' }],
+  provedAt: hours(1),
+}
+const differ = (how, path, more = {}) => ({
+  how,
+  path,
+  at: NOW,
+  count: 1,
+  lacking: 0,
+  loadedBy: [],
+  ...more,
+})
+const join = (differences, clues = {}, recorded = []) =>
+  joinDifferences(recorded, { service, differences, error: '', log: '', ...clues }).map(
+    ({ kind, subject, difference, naming, isOwn }) =>
+      [kind, difference?.paths ?? subject, naming, isOwn ? 'own' : 'other'].join(' '),
+  )
+
+test('the error names a library by its link, and a module by its dots', () => {
+  const library = differ('changed', '/usr/lib/libz.so.1.3')
+  const module = differ('deleted', '/usr/lib/python3/yaml/reader.py')
+  assert.equal(join([library, module], { error: '/lib/libz.so.1: file too short' }), [
+    'difference /usr/lib/libz.so.1.3 2 own',
+  ])
+  assert.equal(join([library, module], { error: "No module named 'yaml.reader'" }), [
+    'difference /usr/lib/python3/yaml/reader.py 2 own',
+  ])
+})
+
+test('noise, deleted data and what a start has proved are no suspects', () => {
+  const noise = [
+    differ('deleted', '/usr/share/doc/shop/README', { package: 'shop' }),
+    differ('changed', '/etc/motd'),
+    differ('deleted', '/var/lib/shop/wal/7', { lacking: 1 }),
+    differ('deleted', '/usr/bin/shop-old', { package: 'shop', at: hours(0.5) }),
+  ]
+  assert.equal(join(noise, { failsInside: true, error: 'cannot lock /var/lib/shop/wal/7' }), [])
+})
+
+test('an unrelated loss is a suspect only if the service fails by itself and nothing else has changed', () => {
+  const loss = differ('changed', '/usr/share/lexer.js', { hasShrunk: true })
+  const own = differ('closed', '/var/lib/shop/db')
+  assert.equal(join([loss]), [])
+  assert.equal(join([loss], { failsInside: true }), ['difference /usr/share/lexer.js 0 other'])
+  assert.equal(join([loss, own], { failsInside: true }), ['difference /var/lib/shop/db 0 own'])
+})
+
+test('what was lost together goes back together', () => {
+  const lost = ['a', 'b'].map((name) => differ('deleted', `/usr/lib/${name}`, { package: 'shop' }))
+  assert.equal(join(lost), ['difference /usr/lib/a,/usr/lib/b 0 own'])
+})
+
+test('a recorded change stays unless it cannot go back, or is part of a moved folder', () => {
+  const saved = { kind: 'files', subject: '/var/lib/shop/a.conf', naming: 0, isOwn: true }
+  const deleted = differ('deleted', saved.subject)
+  const moved = differ('moved', '/var/lib/shop', { movedTo: '/var/lib/old' })
+  const listKinds = (one, canRevert) =>
+    join([one], {}, [{ ...saved, canRevert }]).map((row) => row.split(' ')[0])
+  assert.equal(listKinds(deleted, true), ['files'])
+  assert.equal(listKinds(deleted, false), ['difference'])
+  assert.equal(listKinds(moved, true), ['difference'])
+})
+
+test('data that an update has moved is not moved back', () => {
+  const update = { kind: 'image', subject: 'shop', naming: 0, isOwn: true, at: NOW, earliest: NOW }
+  const moved = differ('moved', '/var/lib/shop/v1', { movedTo: '/var/lib/shop/v2' })
+  assert.equal(join([moved], { failsInside: true }, [update]), ['image shop 0 own'])
+})
+
+test('only the rules and routes that can cut the service off are named', () => {
+  const state = [
+    ['firewall', '-A f2b -s 203.0.113.9/32 -j DROP'],
+    ['firewall', '-A INPUT -p tcp --dport 25 -j DROP'],
+    ['route', 'blackhole 198.51.100.0/24'],
+    ['route', 'prohibit 10.88.0.0/17'],
+    ['rule', 'from all sport 80 prohibit'],
+    ['mount', '/mnt/films'],
+  ].map(([kind, text]) => ({ kind, text, isNew: true }))
+  const select = (diagnosis) =>
+    selectStateDifferences(
+      { state, networks: ['10.88.3.4/16'] },
+      { diagnosis, ports: [80], paths: ['/var/lib/shop'] },
+    )
+  assert.is(
+    describeStateDifferences(select({ cause: 'blocked' })),
+    'Unlike when it worked, the route "prohibit 10.88.0.0/17" is new and the routing rule "from all sport 80 prohibit" is new.',
+  )
+  assert.equal(select({ cause: 'crashed', flaw: { kind: 'bad-config' } }), [])
+  assert.equal(select({ cause: 'stopped' }), [])
+})
+
+test('a running state that has drifted offers the reboot, but never runs it unasked', () => {
+  const diagnoses = [{ reason: 'works-inside', cause: 'blocked' }]
+  const decide = (hasDrifted) =>
+    decideStep('reboot', {
+      now: NOW,
+      outage: { checks: ['web'], diagnoses, mayReboot: true, since: 0, hasDrifted },
+    }).when
+  assert.equal([decide(false), decide(true)], ['never', 'click'])
+})
+
+test.run()
