@@ -40,9 +40,11 @@ const rateNaming = (one: FileDifference, { flaw, error, log }: DifferenceInquiry
   return one.lacking === 0 && names(log) ? 1 : 0
 }
 
-const isUsed = (one: FileDifference, { service }: DifferenceInquiry): boolean => {
-  const { name, kind, packages, libraries, mapped = [], roots, program } = service
-  if (one.loadedBy.includes(name)) return true
+const isUsed = (one: FileDifference, inquiry: DifferenceInquiry): boolean => {
+  const { name, kind, packages, libraries, mapped = [], roots, program } = inquiry.service
+  // Each upgrade deletes the former file of a library, and the loader names one that it really misses.
+  const mayBeUpgraded = one.how === 'deleted' && one.lacking > 0 && /\.so[.\d]*$/.test(one.path)
+  if (one.loadedBy.includes(name)) return !mayBeUpgraded || rateNaming(one, inquiry) > 0
   // What an application deletes of its own data looks like any other loss.
   if (one.lacking > 0) return false
   const needsDocker = kind === 'container' || name === 'docker.service'

@@ -21,11 +21,15 @@ const overlaps = (a: string, b: string): boolean => {
   }
 }
 
+/** Docker adds such rules for each new network and container, to keep them apart. */
+const OF_DOCKER = /^-A (?:DOCKER(?!-USER)|PREROUTING .*! -i (?:docker0|br-[\da-f]{12}) )/
+
 /** A ban of a stranger's address, or a rule for another port, has nothing to do with the outage. */
 const concerns = (text: string, { networks }: Comparison, { ports }: StateClues): boolean => {
   const [first] = text.match(NETWORK) ?? []
   const [, port] = /(?:[sd]ports?) (\d+)(?: |$)/.exec(text) ?? []
   return (
+    !OF_DOCKER.test(text) &&
     (!first || networks.some((own) => overlaps(own, first))) &&
     (!port || ports.length === 0 || ports.includes(Number(port)))
   )

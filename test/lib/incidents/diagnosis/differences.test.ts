@@ -56,6 +56,13 @@ test('noise, deleted data and what a start has proved are no suspects', () => {
   assert.equal(join(noise, { failsInside: true, error: 'cannot lock /var/lib/shop/wal/7' }), [])
 })
 
+test('a library that an upgrade has replaced is a suspect only if the loader misses it', () => {
+  const old = differ('deleted', '/usr/lib/libz.so.1.2', { lacking: 1, loadedBy: ['shop.service'] })
+  assert.equal(join([old], { failsInside: true, error: 'out of memory' }), [])
+  const error = 'libz.so.1: cannot open shared object file'
+  assert.equal(join([old], { error }), ['difference /usr/lib/libz.so.1.2 2 own'])
+})
+
 test('an unrelated loss is a suspect only if the service fails by itself and nothing else has changed', () => {
   const loss = differ('changed', '/usr/share/lexer.js', { hasShrunk: true })
   const own = differ('closed', '/var/lib/shop/db')
@@ -90,6 +97,8 @@ test('only the rules and routes that can cut the service off are named', () => {
   const state = [
     ['firewall', '-A f2b -s 203.0.113.9/32 -j DROP'],
     ['firewall', '-A INPUT -p tcp --dport 25 -j DROP'],
+    ['firewall', '-A DOCKER-ISOLATION-STAGE-2 -o br-3f2a9c1d7e55 -j DROP'],
+    ['firewall', '-A DOCKER ! -i br-3f2a9c1d7e55 -o br-3f2a9c1d7e55 -j DROP'],
     ['route', 'blackhole 198.51.100.0/24'],
     ['route', 'prohibit 10.88.0.0/17'],
     ['rule', 'from all sport 80 prohibit'],
