@@ -35,6 +35,10 @@ export const findArea = (path: string): Area | undefined => {
   )
 }
 
+/** Tells whether a path is a file of the node itself, or a folder above one. */
+export const holdsNodeFile = (path: string): boolean =>
+  findArea(path) !== undefined || listNodeFiles('NODE').some((one) => isBelow(one, path))
+
 /** Returns the VMID of the guest that a configuration or a firewall file is for. */
 export const findGuestOf = (path: string): number | undefined =>
   Number(/^\/etc\/pve\/.*\/(\d+)\.(?:conf|fw)$/.exec(path)?.[1]) || undefined

@@ -43,6 +43,17 @@ type UndoPart = {
   saved?: Record<string, unknown>
 }
 
+const listGroups = (parts: UndoPart['parts']): BaselinePart['groups'] =>
+  parts.flatMap(({ kind, part }) => (kind === 'baseline' ? (part as BaselinePart).groups : []))
+
+const requireAsPutBack = async (at: InGuest, folder: string, path: string): Promise<void> => {
+  const paths = [path, `${folder}/new${path}`]
+  const output = await inspectFiles(at, paths, 'content')
+  const [present, written] = paths.map((one) => findPresent(at, output, one).version)
+  if (!isSameVersion(present, written))
+    throw refuse('changed', `${path} has been changed again, and Undo would drop that change.`)
+}
+
 /** Throws unless each file is as the trial has written it, and its former version is still kept. */
 const listDifferences = async (at: InGuest, { folder, parts }: UndoPart): Promise<RevertDiff[]> => {
   const differences: RevertDiff[] = []
@@ -66,6 +77,8 @@ const listDifferences = async (at: InGuest, { folder, parts }: UndoPart): Promis
   }
   for (const { kind, part } of parts)
     if (kind === 'permissions') await requireAsSet(at, part as PermissionsPart)
+  for (const { how, path } of listGroups(parts))
+    if (how === 'changed' || how === 'deleted') await requireAsPutBack(at, folder, path)
   return differences
 }
 
@@ -172,9 +185,7 @@ export const createUndoKind = (kinds: Record<string, TrialKind<unknown>>): Trial
     if (versions)
       part.saved = { [KEEP]: jobs.saved(undo, KEEP), [CHANGE]: jobs.saved(undo, CHANGE) }
     const differences = await listDifferences(request, part)
-    const groups = input.parts.flatMap((one) =>
-      one.kind === 'baseline' ? (one.part as BaselinePart).groups : [],
-    )
+    const groups = listGroups(input.parts)
     const subjects = [...goneBack, ...[...differences, ...groups].map(({ path }) => path)]
     const subject = subjects.length > 0 ? someOf(subjects) : 'the permissions'
     const work = input.parts[0]?.kind === 'edits' ? 'edit' : 'revert'

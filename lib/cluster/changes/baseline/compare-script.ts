@@ -31,11 +31,15 @@ const FIND_MOVES = `function find_moves(  path, to, from, name, n, i, pair, fold
   }
   for (n in votes) {
     split(n, pair, FS)
+    if (pair[1] in occupied || index(pair[2], pair[1] "/") == 1) continue
     if (!(above(pair[1]) in gone) && votes[n] >= below[pair[1]] * 0.9 && (pair[2] in old || !(n in unlike))) moved[pair[1]] = pair[2]
   }
 }`
 
-/** Prints `HOW SUBJECT PATH TYPE MODE OWNER SIZE MTIME NEW_MODE NEW_OWNER NEW_SIZE MOVED_TO` for each lost entry. */
+/**
+ * Prints `HOW SUBJECT PATH TYPE MODE OWNER SIZE MTIME NEW_MODE NEW_OWNER NEW_SIZE MOVED_TO` for each lost entry.
+ * What one baseline has below a link of the other is left out, because root would write it through that link.
+ */
 const GROUP = `${PATHS}
 ${FIND_MOVES}
 function has_lost(a, b,  bit) {
@@ -45,11 +49,13 @@ function has_lost(a, b,  bit) {
 }
 function report(how, subject) { print how, subject, $1, $2, $3, $4, $5, $6, mode[$1], owner[$1], size[$1], how == "moved" ? moved[subject] : "" }
 FILENAME == "skipped" { skipped[$0]; next }
+FILENAME == "occupied" { occupied[$0]; next }
 FILENAME == "births" { if ($1 > 0 && $1 < taken) old[$2]; next }
 top($1, skipped) != "" { next }
 FILENAME == "fresh" { now[$1] = $2; mode[$1] = $3; owner[$1] = $4; size[$1] = $5; new_stamp[$1] = $5 FS $6; next }
 $2 == "d" && $1 in now && now[$1] != "d" { skipped[$1]; next }
 { was[$1]; rows[++count] = $0; stamp[$1] = $5 FS $6; if (!($1 in now)) gone[$1] }
+$2 == "l" && !($1 in now && now[$1] == "d") { skipped[$1] }
 END {
   find_moves()
   for (row = 1; row <= count; row++) {
@@ -129,13 +135,25 @@ const DROP_SOUND = String.raw`drop_sound() {
   awk -F "$tab" 'FILENAME == "unlike" { unlike[$0]; next } $1 != "changed" || $13 !~ /package|copy/ || $3 in unlike' unlike sourced
 }`
 
-/** A folder that was made again can give way only if all its files are newer than the baseline. */
+/** A folder that still holds files can give way only if it and all of them are newer than the baseline. */
+const LIST_OCCUPIED = `list_occupied() {
+  awk -F "$tab" '$1 == "moved" && !seen[$2]++ { print $2 }' groups | head -n ${MOST_GROUPS} | while IFS= read -r path; do
+    set -- ! -newermt "@$taken"
+    [ "$(stat -c %W "$path")" -ge "$taken" ] || set --
+    [ -z "$(find "$path" ! -type d "$@" -print -quit)" ] || echo "$path"
+  done
+}`
+
+/** An occupied folder has not moved, but has lost single files. */
+const FIND_GROUPS = `find_groups() {
+  group() { awk -v taken="$taken" '${GROUP}' skipped occupied births fresh lost >groups; }
+  : >occupied && group && list_occupied >occupied && { [ ! -s occupied ] || group; }
+}`
+
 const SUM_UP = String.raw`sum_up() {
   awk -F "$tab" '$13 == "package" && !seen[$14]++ { print $14 }' rows | head -n ${MOST_PACKAGES} |
     while read -r name; do printf '%s\t%s\n' "$name" "$(find_deb "$name")"; done >debs
-  awk -F "$tab" '$1 == "moved" && !seen[$2]++ { print $2 }' rows | head -n ${MOST_GROUPS} | while IFS= read -r path; do
-    [ -z "$(find "$path" ! -type d ! -newermt "@$taken" -print -quit)" ] || echo "$path"
-  done >occupied
+  list_occupied >occupied
   awk '${PATHS}
     FILENAME == "debs" { debs[$1] = $2; next }
     FILENAME == "occupied" { occupied[$0]; next }
@@ -161,7 +179,7 @@ const SUM_UP = String.raw`sum_up() {
  * newest one for all that has come since. It prints a line for each group, and leaves its entries in the file `rows`
  * of the present folder. It fails without a baseline that can be read, or if the listing was cut.
  */
-export const COMPARE = String.raw`${[LISTING, FIND_DEB, MERGE_ACCOUNTS, DROP_SOUND, SUM_UP].join('\n')}
+export const COMPARE = String.raw`${[LISTING, FIND_DEB, MERGE_ACCOUNTS, DROP_SOUND, LIST_OCCUPIED, FIND_GROUPS, SUM_UP].join('\n')}
 compare() {
   cd -P ${BASELINES_IN} && can_list && work=$(mktemp -d /run/jarvis-baseline.XXXXXX) || return
   trap 'rm -rf "$work"' EXIT
@@ -174,7 +192,7 @@ compare() {
   rm first newest present
   sed -n 's,^mount \(/.\),\1,p' state "$first/state" "$newest/state" | cat - large >skipped
   awk -F "$tab" '$2 == "d" && n++ < 5000 { print $1 }' fresh | xargs -rd '\n' stat -c "%W$tab%n" >births
-  awk -v taken="$taken" '${GROUP}' skipped births fresh lost >groups || return
+  find_groups || return
   for one in "$newest" "$first"; do tar -xzf "$one/etc.tar.gz" -C copy; done
   find copy -type f -printf '/%P\t%s\t%Ts\n' >copies
   awk '${FIND_SOURCES}' groups loaded copies $(find ${KEPT_IN}/versions -maxdepth 2 -name manifest) \

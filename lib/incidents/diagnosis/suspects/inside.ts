@@ -2,7 +2,7 @@
 
 import { minutes } from '../../../base/clock.ts'
 import { isKeyOf } from '../../../base/keys.ts'
-import { findArea } from '../../../cluster/changes/node-files.ts'
+import { findArea, holdsNodeFile } from '../../../cluster/changes/node-files.ts'
 import type { ServiceState } from '../../../cluster/changes/services/types.ts'
 import type { Change, TimeSpan } from '../../../cluster/changes/types.ts'
 import { machineOf } from '../../../cluster/checks/define.ts'
@@ -199,7 +199,7 @@ export const listInsideSuspects = (problem: FailingProblem, scene: OutageScene):
       isOwnRepair: (change: TimeSpan) => scene.isOwnRepair?.(machine, change) === true,
     }
     const differences = (changes.surveyor?.comparisons.of(machine)?.files ?? []).filter(
-      ({ path }) => !isKeyOf('node', machine) || !findArea(path),
+      ({ path }) => !isKeyOf('node', machine) || !holdsNodeFile(path),
     )
     const log = isOfNeed ? '' : listNewLines(examined, passedAt)
     const failsInside = !isOfNeed && (meaningOf(diagnosis.reason).isBroken || !!loggedFlaw)

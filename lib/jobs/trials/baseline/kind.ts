@@ -7,7 +7,7 @@ import {
   parseFileDifferences,
 } from '../../../cluster/changes/baseline/comparisons.ts'
 import type { FileDifference } from '../../../cluster/changes/baseline/types.ts'
-import { findArea } from '../../../cluster/changes/node-files.ts'
+import { holdsNodeFile } from '../../../cluster/changes/node-files.ts'
 import { machineKey } from '../../../cluster/machine.ts'
 import { SET_PERMISSIONS } from '../files/permission-scripts.ts'
 import { RETURN_FILES, WRITE_FILES } from '../files/scripts.ts'
@@ -38,7 +38,7 @@ const describeStep = ({ how, path, movedTo, count: entries, package: name }: Fil
 /** A node's own files take effect in their own ways, and some need the timer that takes them back. */
 const requirePlainFile = (at: InGuest, path: string): void => {
   requireWritable(at, path)
-  if (at.guest.ref.kind === 'node' && findArea(path))
+  if (at.guest.ref.kind === 'node' && holdsNodeFile(path))
     throw refuse('closed-file', `${path} belongs to the node itself. Revert its change instead.`)
 }
 
@@ -91,9 +91,12 @@ export const baselineKind: TrialKind<BaselinePart> = {
     const found = parseFileDifferences(output, 0).map((one) => JSON.stringify(toGroup(one)))
     const other = part.groups.find((one) => !found.includes(JSON.stringify(toGroup(one))))
     if (other) throw refuseFor('changed', other.path)
-    return listPaths(part, 'changed').length > 0
-      ? `What Jarvis has replaced is kept in ${run.folder}/files.`
-      : ''
+    const notes: string[] = []
+    if (listPaths(part, 'changed').length > 0)
+      notes.push(`What Jarvis has replaced is kept in ${run.folder}/files.`)
+    if (listPaths(part, 'moved').length > 0)
+      notes.push(`If a new folder was in the way, it is kept in ${run.folder}/replaced.`)
+    return notes.join(' ')
   },
   async change(run, part) {
     const written = listPaths(part, 'deleted', 'changed')

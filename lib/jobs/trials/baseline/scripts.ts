@@ -84,9 +84,10 @@ move() {
 }
 while IFS=$tab read -r present former; do
   aside=$folder/replaced$former
-  if [ "$way" = back ] && exists "$present"; then
+  if [ "$way" = back ] && exists "$present" && ! grep -qxF "$former" "$folder/moved"; then
     ! exists "$former" || { mkdir -p "\${aside%/*}" && move "$former" "$aside"; }
     move "$present" "$former"
+    echo "$former" >>"$folder/moved"
   elif [ "$way" = away ]; then
     exists "$present" || move "$former" "$present"
     exists "$former" || ! exists "$aside" || move "$aside" "$former"

@@ -5,6 +5,7 @@ import { parseComparison } from '../../../../lib/cluster/changes/baseline/compar
 import { MOST_ENTRIES } from '../../../../lib/cluster/changes/baseline/listing.ts'
 import { BASELINES_IN } from '../../../../lib/cluster/changes/baseline/types.ts'
 import { baselineKind } from '../../../../lib/jobs/trials/baseline/kind.ts'
+import { createUndoKind } from '../../../../lib/jobs/trials/undo.ts'
 import { TAKE_BASELINE } from '../../../../lib/jobs/versions/baseline-script.ts'
 import { openBaselineRoot } from '../../../support/baseline-root.ts'
 import { missing, suiteNeeding } from '../../../support/requirements.ts'
@@ -33,7 +34,7 @@ const describeDisk = (): string =>
 
 const site = {
   clock: { now: Date.now },
-  changes: { surveyOf: () => undefined },
+  changes: { surveyOf: () => undefined, copies: { identify: (sum) => sum } },
   insideOf: () => undefined,
   ssh: { exec: async (_, [, , script, , ...args]) => ({ stdout: sh(script, ...args) }) },
 }
@@ -154,7 +155,70 @@ test('a new release beside a deleted one is no move, and a folder that has becom
 
 test('a folder from which only some files have moved does not give way', async () => {
   sh('mkdir /srv/archive; mv /srv/data/db /srv/archive')
-  assert.is(await listRule(plan('/srv/data')), 'no-source')
+  assert.equal(listGroups(), ['deleted /srv/data/db 1 lacking'])
+  assert.is(await listRule(plan('/srv/data/db')), 'no-source')
+})
+
+test('a folder in use has not moved because one of its files was archived', () => {
+  sh(
+    `rm -r ${BASELINES_IN}; mkdir /srv/live; seq 9 >/srv/live/db; seq 5 >/srv/live/export; sleep 1`,
+  )
+  sh(TAKE_BASELINE, 'take')
+  sh('sleep 1; echo 10 >>/srv/live/db; mkdir /srv/archive; mv /srv/live/export /srv/archive')
+  assert.equal(listGroups(), ['deleted /srv/live/export 1 lacking'])
+})
+
+test('a folder has not moved into itself', () => {
+  sh('mkdir /srv/live; seq 9 >/srv/live/db')
+  take(50)
+  sh('mkdir /srv/live/v2; mv /srv/live/db /srv/live/v2')
+  assert.equal(listGroups(), ['deleted /srv/live/db 1 lacking'])
+})
+
+test('a second call does not exchange the data for a folder that has appeared in its last place', async () => {
+  sh('mv /srv/data /srv/elsewhere')
+  const { part } = await plan('/srv/data')
+  await baselineKind.keep(run, part)
+  await baselineKind.change(run, part)
+  sh('mkdir /srv/elsewhere')
+  await baselineKind.change(run, part)
+  assert.is(sh('ls /srv/data'), 'db\nold\n')
+})
+
+test('nothing is built through a link whose place a folder has taken between two baselines', async () => {
+  sh(`rm -r ${BASELINES_IN}; mkdir /srv/own; ln -s /etc /srv/own/way`)
+  take(100)
+  sh('rm /srv/own/way; mkdir /srv/own/way; ln -s /tmp/x /srv/own/way/planted')
+  take(50, '0')
+  sh('rm -r /srv/own')
+  await baselineKind.keep(run, (await plan('/srv/own')).part)
+  assert.is(sh('find /etc -name planted'), '')
+})
+
+test('a folder of a node does not go back with files that need their guard', async () => {
+  sh('umask 022; mkdir /etc/ssh; echo Port 22 >/etc/ssh/sshd_config')
+  take(50)
+  sh('mv /etc/ssh /etc/ssh.old')
+  assert.is(await listRule(plan('/etc/ssh')), 'closed-file')
+  sh('rm -r /etc/ssh.old')
+  assert.is(await listRule(plan('/etc/ssh')), 'closed-file')
+})
+
+test('Undo does not drop what was written to a file after it went back', async () => {
+  sh(': >/etc/shop.conf; rm -r /opt/shop/pages')
+  const { part } = await plan('/etc/shop.conf', '/opt/shop/pages')
+  await baselineKind.keep(run, part)
+  await baselineKind.change(run, part)
+  const undone = { job: 1, folder: run.folder, parts: [{ kind: 'baseline', part }] }
+  const undo = () => {
+    const step = { save: () => {} }
+    return createUndoKind({ baseline: baselineKind }).change({ ...run, step }, undone)
+  }
+  sh('echo mine >>/etc/shop.conf')
+  assert.is(await listRule(undo()), 'changed')
+  sh('sed -i /mine/d /etc/shop.conf')
+  await undo()
+  assert.is(sh('cat /etc/shop.conf; ls /opt/shop/pages'), '')
 })
 
 test('a mount hides files without deleting them, and the running state names it', () => {
