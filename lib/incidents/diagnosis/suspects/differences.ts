@@ -61,7 +61,8 @@ const isLoss = ({ how, path, hasShrunk, lacking }: FileDifference): boolean =>
   (how === 'deleted' || hasShrunk || (how === 'changed' && ACCOUNT_FILES.includes(path)))
 
 const toChange = (group: readonly FileDifference[], naming: number, isOwn: boolean): OpenChange => {
-  const { path, how, movedTo, at } = group[0]!
+  const { path, movedTo, at } = group[0]!
+  const how = group.every((one) => one.how === group[0]!.how) ? group[0]!.how : 'changed'
   return {
     kind: 'difference',
     changes: [],

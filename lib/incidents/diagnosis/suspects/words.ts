@@ -36,7 +36,7 @@ const describeDifference = (
   subject: string,
   { how, movedTo, paths }: NonNullable<Suspect['difference']>,
 ): string => {
-  if (paths.length > 1 && how !== 'closed') return `${nameWithOthers(subject, paths)} were changed`
+  if (paths.length > 1 && how !== 'closed') return `${nameWithOthers(subject, paths)} were ${how}`
   if (how === 'closed') return `the permissions of ${nameWithOthers(subject, paths)} were changed`
   return how === 'moved' ? `${subject} was moved to ${movedTo}` : `${subject} was ${how}`
 }

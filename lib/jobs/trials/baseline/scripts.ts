@@ -89,7 +89,9 @@ while IFS=$tab read -r present former; do
     move "$present" "$former"
     echo "$former" >>"$folder/moved"
   elif [ "$way" = away ]; then
+    ! exists "$present" || ! exists "$former" || ! grep -qxF "$former" "$folder/moved" || refuse changed "$present"
     exists "$present" || move "$former" "$present"
+    grep -vxF "$former" "$folder/moved" >"$folder/left"; mv "$folder/left" "$folder/moved"
     exists "$former" || ! exists "$aside" || move "$aside" "$former"
   fi
 done <&9

@@ -140,6 +140,22 @@ test('a lost account of the system returns, and the accounts of people stay as t
   assert.is(sh('cut -d : -f 1,3 /etc/passwd'), 'root:0\nnew:1001\nshop:900\n')
 })
 
+test('a file that another user has owned gets no bit setuid back', () => {
+  sh('chmod 4755 /opt/shop/shop')
+  take(50)
+  sh('chown 900 /opt/shop/shop')
+  assert.equal(listGroups(Math.floor(Date.now() / 1000) - 70), ['closed /opt/shop/shop 1 lacking'])
+})
+
+test('the undo of a move says so if its other place is taken', async () => {
+  sh('mv /srv/data /srv/data.old')
+  const { part } = await plan('/srv/data')
+  await baselineKind.keep(run, part)
+  await baselineKind.change(run, part)
+  sh('mkdir /srv/data.old')
+  assert.is(await listRule(baselineKind.undo(run, part)), 'changed')
+})
+
 test('a link does not come back without its file', () => {
   sh('mkdir /etc/live; ln -s ../private/key /etc/live/key')
   take(50)
