@@ -77,7 +77,7 @@ const needs: Need[] = [
     wantedBy: /test\/lib\/cluster\/real-agent/,
     after: 'systemctl mask --now qemu-guest-agent',
   },
-  { path: '/bin/ip', pack: 'iproute2', wantedBy: /test\/lib\/cluster\/wake-on-lan\/real/ },
+  { path: '/bin/ip', pack: 'iproute2', wantedBy: /wake-on-lan\/real|(baseline|rules)-real/ },
   {
     path: '/usr/sbin/nginx',
     pack: 'nginx-light',
@@ -90,7 +90,11 @@ const needs: Need[] = [
     wantedBy: /test\/(sshd\/sandbox|lib\/cluster\/checks\/run)|bridges-real/,
   },
   { path: '/sbin/mkfs.ext4', pack: 'e2fsprogs', wantedBy: RUNS_DOCKER },
-  { path: '/usr/sbin/iptables', pack: 'iptables', wantedBy: /test\/docker\/run|bridges-real/ },
+  {
+    path: '/usr/sbin/iptables',
+    pack: 'iptables',
+    wantedBy: /test\/docker\/run|(bridges|rules)-real/,
+  },
   { path: '/usr/sbin/nft', pack: 'nftables', wantedBy: /environments\/closed-ports/ },
   { path: '/sbin/sfdisk', pack: 'fdisk', wantedBy: GROWS_DISKS },
   { path: '/sbin/resize2fs', pack: 'e2fsprogs', wantedBy: GROWS_DISKS },

@@ -185,6 +185,8 @@ export type Outage = {
   hasDiskFault?: boolean | undefined
   /** The running state of its machine has left the baseline since the last boot, so a reboot may bring it back. */
   hasDrifted?: boolean | undefined
+  /** These new lines of that state block the traffic of the service. */
+  blockedBy?: readonly string[] | undefined
   /** It answers too late while its node is short of disk speed, CPU or memory. */
   isStarved?: boolean | undefined
   /** Its container has no restart policy, so it may be a job that must not run again and again. */

@@ -68,6 +68,12 @@ const listWaysBack = (problem: Finding, scene: RepairScene): WayBack[] => {
     )
   if (loaded.length > MOST_GUESSES && suspects[0]?.evidence === 'first-start')
     ways.unshift(revertTogether(loaded))
+  const rules = problem.outage?.blockedBy ?? []
+  if (rules.length > 0)
+    ways.unshift({
+      args: service ? { ...own, rules, service: service.name } : { ...own, rules },
+      phrase: [['remove', rules.length > 1 ? 'the new rules' : 'the new rule']],
+    })
   const deleted = problem.outage?.deleted
   if (deleted)
     ways.push({
@@ -91,8 +97,8 @@ export const isSpent = (
     (step) =>
       step.tool === 'change_revert' &&
       (!args.recreate || step.args.service === args.service) &&
-      ['changes', 'differences', 'path', 'lines', 'backup', 'lock', 'recreate'].every((name) =>
-        isDeepStrictEqual(step.args[name], args[name]),
+      ['changes', 'differences', 'rules', 'path', 'lines', 'backup', 'lock', 'recreate'].every(
+        (name) => isDeepStrictEqual(step.args[name], args[name]),
       ),
   )
 

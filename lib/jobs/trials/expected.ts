@@ -38,7 +38,7 @@ export const planStarts = async (
   blaming: readonly string[],
 ): Promise<{ starts: ServiceStart[]; expected: Goal }> => {
   const { site, guest, service, restart } = request
-  const how = request.script ? 'none' : 'restart'
+  const how = request.script || request.rules ? 'none' : 'restart'
   const wanted: ServiceStart[] = service ? [...ofKinds, { ...service, how }] : [...ofKinds]
   const owners = [...new Map(wanted.map(({ kind, name }) => [name, { kind, name }])).values()]
   const runs = await readRuns(request, owners)

@@ -19,7 +19,16 @@ type SiteOf = (id: SiteId) => { changes: { versions: VersionStore } } | undefine
 const KIND = 'change-revert'
 const UNDO_MS = days(1)
 /** These kinds need only the folder and the record of their job for an undo. */
-const UNDOABLE = ['files', 'edits', 'permissions', 'baseline', 'versions', 'reload', 'script']
+const UNDOABLE = [
+  'files',
+  'edits',
+  'permissions',
+  'baseline',
+  'rules',
+  'versions',
+  'reload',
+  'script',
+]
 
 export const locateFolder = (job: number, { at, keptIn = KEPT_IN }: TrialInput): string =>
   `${keptIn}/${new Date(at).toISOString().slice(0, 19).replaceAll(':', '')}-job-${job}`

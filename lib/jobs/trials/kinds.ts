@@ -1,4 +1,5 @@
 import { baselineKind } from './baseline/kind.ts'
+import { rulesKind } from './baseline/rules.ts'
 import { deletedKind } from './deleted.ts'
 import { editsKind } from './edits/kind.ts'
 import { filesKind } from './files/contents.ts'
@@ -23,6 +24,7 @@ export const TRIAL_KINDS: Record<string, TrialKind<unknown>> = {
   files: filesKind,
   permissions: permissionsKind,
   baseline: baselineKind,
+  rules: rulesKind,
   lock: lockKind,
   edits: editsKind,
   versions: versionsKind,

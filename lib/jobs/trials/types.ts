@@ -79,6 +79,8 @@ export type TrialRequest = InGuest & {
   reinstall?: boolean | undefined
   /** These paths go back to the baseline. */
   differences?: readonly string[] | undefined
+  /** These lines of the running state block traffic, and are removed. */
+  rules?: readonly string[] | undefined
   lock?: string | undefined
   backup?: string | undefined
   service?: ServiceOwner | undefined

@@ -126,7 +126,8 @@ const toPlan = (
   outages: readonly Outage[],
   isLook: boolean,
 ): Plan => {
-  const names = someOf([...new Set(starts.map(({ name }) => name))], 6)
+  const started = parts[0]?.kind === 'rules' ? [] : starts
+  const names = someOf([...new Set(started.map(({ name }) => name))], 6)
   const losses = parts.flatMap(({ goes }) => goes ?? [])
   const then = names
     ? `It then starts ${names} and what has failed with it, checks the whole application`
@@ -141,9 +142,9 @@ const toPlan = (
     .map(({ summary }) => summary)
     .filter(Boolean)
     .join(' ')
-  const running = starts.filter((one) => !hasCrashed(one, outages)).map(({ name }) => name)
+  const running = started.filter((one) => !hasCrashed(one, outages)).map(({ name }) => name)
   const dropping = isGuarded ? guest.label : someOf([...new Set(running)], 6)
-  const isOfNode = guest.ref.kind === 'node' && !names
+  const isOfNode = guest.ref.kind === 'node' && starts.length === 0
   const works = isOfNode ? 'All that works now still works.' : 'The service works again.'
   const ending =
     isUndo || isReinstall || parts[0]?.kind === 'deleted'
@@ -175,6 +176,7 @@ type Arguments = Pick<
   | 'recreate'
   | 'reinstall'
   | 'differences'
+  | 'rules'
   | 'lock'
   | 'backup'
   | 'files'

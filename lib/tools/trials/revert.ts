@@ -70,6 +70,12 @@ export const changeRevert = defineActionTool({
         .max(50)
         .optional()
         .meta({ description: 'Paths to put back from the baseline.' }),
+      rules: z
+        .array(z.string().max(220))
+        .min(1)
+        .max(10)
+        .optional()
+        .meta({ description: 'New blocking rules to remove.' }),
       lock: z
         .string()
         .refine(
@@ -92,14 +98,15 @@ export const changeRevert = defineActionTool({
       service: unitInput.optional().meta({ description: 'The failing unit or container.' }),
     })
       .refine(
-        ({ changes, differences, lock, undo, recreate, reinstall }) =>
-          changes?.length || differences || lock || undo || recreate || reinstall,
+        ({ changes, differences, rules, lock, undo, recreate, reinstall }) =>
+          changes?.length || differences || rules || lock || undo || recreate || reinstall,
         'expected changes or lock',
       )
       .refine(
-        ({ differences, changes, lock, undo, recreate, reinstall }) =>
-          !differences || !(changes || lock || undo || recreate || reinstall),
-        'expected differences with only service',
+        ({ differences, rules, changes, lock, undo, recreate, reinstall }) =>
+          !(differences || rules) ||
+          !((differences && rules) || changes || lock || undo || recreate || reinstall),
+        'expected differences or rules with only service',
       )
       .refine(
         ({ changes, lock, undo }) => !undo || !(changes || lock),

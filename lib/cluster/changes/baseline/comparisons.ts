@@ -58,6 +58,16 @@ export const parseComparison = (
   return { since, files: parseFileDifferences(output, at), state, networks }
 }
 
+export const toLine = ({ kind, text }: StateDifference): string => `${kind} ${text}`
+
+/** The removal of such a line cannot cut a machine off. The firewall of Proxmox would add its own rules again. */
+export const isBlocking = ({ kind, isNew, text }: StateDifference): boolean =>
+  isNew &&
+  (kind === 'firewall'
+    ? /^-A (?!PVEFW-).* -j (?:DROP|REJECT)\b/.test(text)
+    : (kind === 'rule' || kind === 'route') &&
+      /(?:^| )(?:blackhole|unreachable|prohibit)\b/.test(text))
+
 /** Returns the last start that each of these services has proved, in seconds by the clock of their machine. */
 export const listProvedStarts = ({
   services,

@@ -41,13 +41,18 @@ const LIST_LINKS = `{ ip -o -4 address show; ip -o link show; } | awk '
 const LIST_MOUNTS = String.raw`awk '$2 !~ /^\/(proc|sys|dev|run|var\/lib\/(docker|lxcfs))\// {
     gsub(/\\040/, " ", $2); print "mount", $2; if ($4 ~ /^ro(,|$)/) print "read-only", $2 }' /proc/mounts`
 
-/** `list_state` prints `KIND TEXT`, without counters, times and the comments of rules. Each kind is one of `STATE_KINDS`. */
-const LIST_STATE = String.raw`list_state() {
+/** These filters turn the output of ip and iptables-save into lines of the running state, without counters, times and comments. */
+export const TIDY_STATE = String.raw`tidy_routes() { sed -E '/table local/d; s/ (linkdown|expires [^ ]*|proto [^ ]*|scope [^ ]*|src [^ ]*)//g; s/^/route /'; }
+tidy_rules() { sed -E 's/^[0-9]+:[[:space:]]*/rule /'; }
+tidy_firewall() { sed -nE 's/ -m comment --comment ("([^"\\]|\\.)*"|[^ ]*)//; s/^:([^ ]*) DROP .*/-P \1 DROP/; /DROP|REJECT/s/^/firewall /p'; }`
+
+/** `list_state` prints `KIND TEXT`. Each kind is one of `STATE_KINDS`. */
+const LIST_STATE = `list_state() {
   {
     ${LIST_LINKS}
-    ip -4 route show table all | sed -E '/table local/d; s/ (linkdown|expires [^ ]*|proto [^ ]*|scope [^ ]*|src [^ ]*)//g; s/^/route /'
-    ip -4 rule show | sed -E 's/^[0-9]+:[[:space:]]*/rule /'
-    $limit iptables-save | sed -nE 's/ -m comment --comment ("[^"]*"|[^ ]*)//; s/^:([^ ]*) DROP .*/-P \1 DROP/; /DROP|REJECT/s/^/firewall /p'
+    ip -4 route show table all | tidy_routes
+    ip -4 rule show | tidy_rules
+    $limit iptables-save | tidy_firewall
     awk '$1 == "nameserver" { print "name-server", $2 }' /etc/resolv.conf
     echo "host-name $(uname -n)"
     ${LIST_MOUNTS}
@@ -58,7 +63,7 @@ const LIST_STATE = String.raw`list_state() {
 /** The find of BusyBox cannot print these fields, so `can_list` fails there. */
 export const LISTING = `exec 2>/dev/null
 set -f; umask 077; tab=$(printf '\\t')
-${[LIMIT, LIST_FILES, LIST_STATE].join('\n')}
+${[LIMIT, LIST_FILES, TIDY_STATE, LIST_STATE].join('\n')}
 can_list() { find / -maxdepth 0 -printf ''; }
 list_baselines() { ls | grep -xE '[0-9]+' | sort -n; }
 first_since() { list_baselines | awk -v at="$1" '{ last = $1 } $1 >= at { exit } END { print last }'; }`

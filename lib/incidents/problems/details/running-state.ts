@@ -1,6 +1,7 @@
 /** Adds to an outage how the running state of its machine differs from the baseline. Pure. */
 import { seconds } from '../../../base/clock.ts'
 import { isServiceOutage } from '../../../base/sentences/problem.ts'
+import { isBlocking, toLine } from '../../../cluster/changes/baseline/comparisons.ts'
 import { findMachine } from '../../../cluster/state/machines.ts'
 import { isListedIn } from '../../diagnosis/evidence/groups.ts'
 import { isSameService } from '../../diagnosis/evidence/target.ts'
@@ -45,7 +46,7 @@ export const withRunningState = (problem: Problem, scene: Scene): Problem => {
   const changed = describeStateDifferences(differences)
   return {
     ...problem,
-    outage: { ...outage, hasDrifted },
+    outage: { ...outage, hasDrifted, blockedBy: differences.filter(isBlocking).map(toLine) },
     words: { ...problem.words, changed },
     evidence: [...problem.evidence, pageLine('What differs', changed)],
   }

@@ -1,21 +1,16 @@
 /** The kind that puts groups of files back as the baseline of their machine has them. */
 import { count, someOf } from '../../../base/format.ts'
-import { COMPARE_BASELINE } from '../../../cluster/changes/baseline/compare-script.ts'
-import {
-  listProvedStarts,
-  parseComparison,
-  parseFileDifferences,
-} from '../../../cluster/changes/baseline/comparisons.ts'
+import { parseFileDifferences } from '../../../cluster/changes/baseline/comparisons.ts'
 import type { FileDifference } from '../../../cluster/changes/baseline/types.ts'
 import { holdsNodeFile } from '../../../cluster/changes/node-files.ts'
-import { machineKey } from '../../../cluster/machine.ts'
 import { SET_PERMISSIONS } from '../files/permission-scripts.ts'
 import { RETURN_FILES, WRITE_FILES } from '../files/scripts.ts'
 import { locateKept } from '../home-assistant/supervisor.ts'
 import { requireWritable } from '../node/access.ts'
 import { refuse, refuseFor, runScript } from '../run.ts'
 import { toWord } from '../services.ts'
-import type { InGuest, TrialKind, TrialRequest, TrialRun } from '../types.ts'
+import type { InGuest, TrialKind } from '../types.ts'
+import { compareNow, expireComparison } from './comparison.ts'
 import { EMPTY_FOLDERS, KEEP_DIFFERENCES, MOVE_FOLDERS } from './scripts.ts'
 
 type Group = Pick<FileDifference, 'how' | 'path' | 'movedTo' | 'count'>
@@ -42,22 +37,11 @@ const requirePlainFile = (at: InGuest, path: string): void => {
     throw refuse('closed-file', `${path} belongs to the node itself. Revert its change instead.`)
 }
 
-const findSince = ({ site, guest, service }: TrialRequest): number => {
-  const key = machineKey(guest.ref)
-  const { services = [], lagMs } = site.changes.surveyOf(key) ?? {}
-  const own = services.filter(({ name }) => name === service?.name)
-  const [start = 0] = listProvedStarts({ services: own, lagMs })
-  return site.changes.surveyor?.comparisons.of(key)?.since ?? start
-}
-
 const plan: TrialKind<BaselinePart>['plan'] = async (request) => {
-  const { differences: paths, site, service } = request
+  const { differences: paths, service } = request
   if (!paths) return undefined
-  const since = findSince(request)
-  const output = await runScript(request, COMPARE_BASELINE, [`${since}`])
-  const comparison = parseComparison(output, since, site.clock.now())
-  if (!comparison) throw refuseFor('no-baseline', '')
-  const groups = comparison.files.filter(({ path }) => paths.includes(path))
+  const { since, files } = await compareNow(request)
+  const groups = files.filter(({ path }) => paths.includes(path))
   if (groups.length === 0) return undefined
   for (const { path, movedTo = path, lacking } of groups) {
     for (const one of [path, movedTo]) requirePlainFile(request, one)
@@ -78,10 +62,6 @@ const plan: TrialKind<BaselinePart>['plan'] = async (request) => {
     ),
   }
 }
-
-/** The next look shows what still differs. */
-const expire = ({ site, guest }: TrialRun): void =>
-  site.changes.surveyor?.comparisons.expire(machineKey(guest.ref))
 
 export const baselineKind: TrialKind<BaselinePart> = {
   plan,
@@ -105,7 +85,7 @@ export const baselineKind: TrialKind<BaselinePart> = {
       await runScript(run, SET_PERMISSIONS, [run.folder, 'new'])
     if (listPaths(part, 'moved').length > 0)
       await runScript(run, MOVE_FOLDERS, [run.folder, 'back', ...part.stops])
-    expire(run)
+    expireComparison(run)
   },
   async undo(run, part) {
     if (listPaths(part, 'moved').length > 0)
@@ -115,7 +95,7 @@ export const baselineKind: TrialKind<BaselinePart> = {
     await runScript(run, EMPTY_FOLDERS, [run.folder, ...listPaths(part, 'deleted')])
     const written = listPaths(part, 'deleted', 'changed')
     const output = await runScript(run, RETURN_FILES, [run.folder, ...written])
-    expire(run)
+    expireComparison(run)
     return /^later$/m.test(output)
       ? `A version that was written in the meantime is kept in ${run.folder}/later.`
       : undefined

@@ -1,0 +1,25 @@
+/** The comparison with the baseline by which a trial is planned. */
+import { COMPARE_BASELINE } from '../../../cluster/changes/baseline/compare-script.ts'
+import { listProvedStarts, parseComparison } from '../../../cluster/changes/baseline/comparisons.ts'
+import type { Comparison } from '../../../cluster/changes/baseline/types.ts'
+import { machineKey } from '../../../cluster/machine.ts'
+import { refuseFor, runScript } from '../run.ts'
+import type { InGuest, TrialRequest } from '../types.ts'
+
+/** It goes by the same baseline as the incident that has offered the step. */
+export const compareNow = async (request: TrialRequest): Promise<Comparison> => {
+  const { site, guest, service } = request
+  const key = machineKey(guest.ref)
+  const { services = [], lagMs } = site.changes.surveyOf(key) ?? {}
+  const own = services.filter(({ name }) => name === service?.name)
+  const [start = 0] = listProvedStarts({ services: own, lagMs })
+  const since = site.changes.surveyor?.comparisons.of(key)?.since ?? start
+  const output = await runScript(request, COMPARE_BASELINE, [`${since}`])
+  const comparison = parseComparison(output, since, site.clock.now())
+  if (!comparison) throw refuseFor('no-baseline', '')
+  return comparison
+}
+
+/** The next look shows what still differs. */
+export const expireComparison = ({ site, guest }: InGuest): void =>
+  site.changes.surveyor?.comparisons.expire(machineKey(guest.ref))

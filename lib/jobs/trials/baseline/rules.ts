@@ -1,0 +1,82 @@
+/** The kind that removes rules and routes which block traffic and which the baseline lacks. It changes no file. */
+import { someOf } from '../../../base/format.ts'
+import { harmless } from '../../../base/sanitize.ts'
+import { isBlocking, toLine } from '../../../cluster/changes/baseline/comparisons.ts'
+import { TIDY_STATE } from '../../../cluster/changes/baseline/listing.ts'
+import { guestScript } from '../../../cluster/machine.ts'
+import { PRELUDE, runScript } from '../run.ts'
+import type { TrialKind, TrialRun } from '../types.ts'
+import { compareNow, expireComparison } from './comparison.ts'
+
+/**
+ * `find_lines` prints `KIND WORDS` for each line of the running state that is among `$wanted`. The words are enough
+ * to make it again in its place, so a firewall rule has its table and its position.
+ */
+const FIND_LINES = String.raw`${TIDY_STATE}
+is_wanted() { printf '%s\n' "$wanted" | grep -qxF -- "$1"; }
+find_lines() {
+  ip -4 route show table all | while read -r line; do ! is_wanted "$(echo "$line" | tidy_routes)" || echo "route $line"; done
+  ip -4 rule show | while read -r line; do ! is_wanted "$(echo "$line" | tidy_rules)" || echo "rule pref $line" | sed 's/:[[:space:]]*/ /'; done
+  iptables-save | awk '/^[*]/ { table = $0 } /^-A/ { place[table $2]++ } /^-A.*(DROP|REJECT)/ { print table, place[table $2], $0 }' |
+    while read -r table place line; do
+      ! is_wanted "$(printf '%s\n' "$line" | tidy_firewall)" || printf '%s\n' "firewall $table $place $line"
+    done
+}`
+
+/** Takes `keep`, `remove` or `return`, the folder of the job, and the lines. A line that is as it should be is left alone. */
+const CHANGE_RULES = guestScript(
+  'baseline-rules',
+  String.raw`${PRELUDE}
+${FIND_LINES}
+verb=$1 folder=$2; shift 2
+wanted=$(printf '%s\n' "$@")
+apply() {
+  [ "$2" = firewall ] || { ip -4 "$2" "$1" $3; return; }
+  printf '%s\n' "$3" | awk -v verb="$1" '{ rule = $0; sub(/^[^ ]* [^ ]* -A [^ ]* /, "", rule)
+    print $1; print (verb == "del" ? "-D " $4 : "-I " $4 " " $2), rule; print "COMMIT" }' | iptables-restore -n
+}
+without_place() { sed -E 's/^(firewall [^ ]*) [0-9]+/\1/'; }
+case $verb in
+  keep) umask 077; mkdir -p "$folder" && find_lines >"$folder/rules" || refuse no-room "$folder"
+    [ "$(wc -l <"$folder/rules")" -ge $# ] || refuse changed 'The network' ;;
+  remove) find_lines | while read -r kind words; do apply del "$kind" "$words"; done
+    [ -z "$(find_lines)" ] || refuse rule-stays ;;
+  return) present=$(find_lines | without_place)
+    while read -r kind words; do
+      printf '%s\n' "$present" | grep -qxF -- "$(printf '%s\n' "$kind $words" | without_place)" || apply add "$kind" "$words" || refuse rule-gone "$folder/rules"
+    done <"$folder/rules" || refuse changed "$folder"
+esac
+echo end`,
+)
+
+const apply = async (verb: string, run: TrialRun, lines: string[]): Promise<undefined> => {
+  await runScript(run, CHANGE_RULES, [verb, run.folder, ...lines])
+  expireComparison(run)
+}
+
+/** Its part has the lines of the running state. */
+export const rulesKind: TrialKind<string[]> = {
+  async plan(request) {
+    const { rules } = request
+    if (!rules) return undefined
+    const { state } = await compareNow(request)
+    const found = state.filter((one) => isBlocking(one) && rules.includes(toLine(one)))
+    if (found.length === 0) return undefined
+    const shown = found.map(({ text }) => `"${harmless(text, 200)}"`)
+    return {
+      part: found.map(toLine),
+      title: `Remove ${found.length > 1 ? 'the rules that block' : 'the rule that blocks'} the network`,
+      button: 'Remove',
+      summary: `Jarvis removes ${someOf(shown)}. It changes no file, so the program that has added a rule may add it again.`,
+      calls: shown.map((one) => `remove ${one}`),
+      starts: [],
+      warnings: ['If somebody has closed this access on purpose, it is open again afterwards.'],
+    }
+  },
+  async keep(run, lines) {
+    await apply('keep', run, lines)
+    return `What Jarvis has removed is listed in ${run.folder}/rules.`
+  },
+  change: (run, lines) => apply('remove', run, lines),
+  undo: (run, lines) => apply('return', run, lines),
+}
