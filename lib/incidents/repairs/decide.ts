@@ -258,6 +258,7 @@ const decideNeed = (facts: DecisionFacts): OutageDecision => {
   const { doubtfulNeed, cause, flaw } = facts.outage?.diagnoses[0] ?? {}
   if (!doubtfulNeed) return NEVER
   if (flaw || (cause !== 'dependency' && hasCauseInside(facts))) return OTHER_CAUSE
+  if (facts.outage?.hasDrifted && !facts.hasRebootFailed) return OTHER_CAUSE
   return cause === 'dependency' || facts.hasRepairFailed ? click('owners-choice') : RESTART_FIRST
 }
 
@@ -282,7 +283,8 @@ const decideService = (outage: Outage, { now, keepsRelapsing }: DecisionFacts): 
   const { reason, flaw } = all[0]!
   if (reason === 'missed-address' && outage.suspects?.some(isStrong)) return click('not-proved')
   // A restart would only load the same change again.
-  const wouldFailAgain = reason === 'fails-inside' && hasCauseInside({ outage })
+  const wouldFailAgain =
+    reason === 'fails-inside' && (hasCauseInside({ outage }) || outage.hasDrifted)
   // Without a check, no other step would take the main button.
   const isDiscouraged =
     outage.checks.length > 0 &&

@@ -69,8 +69,8 @@ const fits = (one: StateDifference, comparison: Comparison, clues: StateClues): 
 /** The earlier kinds explain the later ones: a link that is down has lost its routes too. */
 const ORDER: readonly StateDifference['kind'][] = [
   'link-down',
-  'loose-link',
   'address',
+  'loose-link',
   'read-only',
 ]
 

@@ -117,6 +117,17 @@ test('only the rules and routes that can cut the service off are named', () => {
   assert.equal(select({ cause: 'stopped' }), [])
 })
 
+test('a lost address is named before its link, and no needed service is restarted for it', () => {
+  const state = [
+    { kind: 'loose-link', text: 'eth0', isNew: true },
+    { kind: 'address', text: '10.88.3.4/16 eth0', isNew: false },
+  ]
+  const diagnosis = { reason: 'fails-inside', cause: 'unknown', doubtfulNeed: {} }
+  assert.equal(selectStateDifferences({ state }, { diagnosis }), [state[1]])
+  const outage = { checks: ['web'], diagnoses: [diagnosis], hasDrifted: true }
+  assert.is(decideStep('need', { now: NOW, outage, hasRepairFailed: true }).when, 'never')
+})
+
 test('a running state that has drifted offers the reboot, but never runs it unasked', () => {
   const diagnoses = [{ reason: 'works-inside', cause: 'blocked' }]
   const decide = (hasDrifted) =>
