@@ -16,7 +16,7 @@ END { for (path in count) if (count[path] > all / 2 && length(path) > length(fou
 
 /** A folder with very many files holds data, so a listing that gets too long is repeated without it. */
 const LIST_WITHIN_LIMITS = `list_within_limits() {
-  for try in $(seq 0 ${MOST_LARGE_FOLDERS}); do
+  for _ in $(seq 0 ${MOST_LARGE_FOLDERS}); do
     list_files ${TAKES_S / (MOST_LARGE_FOLDERS + 2)} large | head -n ${MOST_ENTRIES} >listed || return
     ! grep -qx cut listed || return
     [ "$(wc -l <listed)" -ge ${MOST_ENTRIES} ] || return 0
@@ -62,9 +62,9 @@ shift
 can_list && mkdir -p ${BASELINES_IN} && cd -P ${BASELINES_IN} && exec 9<. && flock -n 9 || { echo end; exit; }
 rm -rf .half
 now=$(date +%s)
-if take && rm -rf $(list_baselines | awk -v now="$now" '$1 >= now') && mv .half "$now"; then
+if take && list_baselines | awk -v now="$now" '$1 >= now' | xargs -r rm -rf && mv .half "$now"; then
   needed=$(for at; do first_since "$at"; done | sort -nu | head -n ${MOST_BASELINES - 1})
-  rm -rf $(list_baselines | grep -vxF -e "$now" -e "$needed")
+  list_baselines | grep -vxF -e "$now" -e "$needed" | xargs -r rm -rf
 fi
 rm -rf .half
 [ -z "$(list_baselines)" ] || echo exists

@@ -110,7 +110,7 @@ END {
 
 /** `find_deb PACKAGE` prints its file in the machine, or else the word under which apt downloads it. */
 const FIND_DEB = `find_deb() (
-  set -- $(dpkg-query -W -f '\${Package} \${Version} \${Architecture}' "$1")
+  fields=$(dpkg-query -W -f '\${Package} \${Version} \${Architecture}' "$1"); set -- $fields
   stem=$1_$(echo "$2" | sed 's/:/%3a/')
   for file in "${KEPT_IN}/versions/$stem/package.deb" "/var/cache/apt/archives/\${stem}_$3.deb"; do
     [ ! -f "$file" ] || { echo "$file"; exit; }
@@ -171,8 +171,8 @@ const SUM_UP = String.raw`sum_up() {
       for (group in count)
         print units[group] != "" ? 0 : lacking[group] ? 3 : group ~ /^deleted/ ? 2 : 1, dated[group], group, count[group], lacking[group], has_shrunk[group] + 0, package[group], units[group], to[group]
     }' debs occupied loaded rows | sort | head -n ${MOST_GROUPS} | cut -f 2- >sums
-  cut -f 1 sums | xargs -rd '\n' stat -c "%n$tab%Z" >times
-  awk '${PATHS} FILENAME == "times" { time[$1] = $2; next } { $1 = "differs" FS time[$1]; print }' times sums
+  cut -f 1 sums | xargs -rd '\n' stat -c "%n$tab%Z" >dates
+  awk '${PATHS} FILENAME == "dates" { time[$1] = $2; next } { $1 = "differs" FS time[$1]; print }' dates sums
 }`
 
 /**
@@ -196,8 +196,9 @@ compare() {
   find_groups || return
   for one in "$newest" "$first"; do tar -xzf "$one/etc.tar.gz" -C copy; done
   find copy -type f -printf '/%P\t%s\t%Ts\n' >copies
-  awk '${FIND_SOURCES}' groups loaded copies $(find ${KEPT_IN}/versions -maxdepth 2 -name manifest) \
-    $(find /var/lib/dpkg -maxdepth 2 -name diversions -o -name '*.list' -o -name '*.md5sums') >sourced || return
+  sources=$(find ${KEPT_IN}/versions -maxdepth 2 -name manifest
+    find /var/lib/dpkg -maxdepth 1 -name diversions; find /var/lib/dpkg/info -name '*.list' -o -name '*.md5sums')
+  awk '${FIND_SOURCES}' groups loaded copies $sources >sourced || return
   merge_accounts
   drop_sound >rows && date '+now %s' && sum_up
 }`

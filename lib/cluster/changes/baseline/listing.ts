@@ -65,5 +65,5 @@ export const LISTING = `exec 2>/dev/null
 set -f; umask 077; tab=$(printf '\\t')
 ${[LIMIT, LIST_FILES, TIDY_STATE, LIST_STATE].join('\n')}
 can_list() { find / -maxdepth 0 -printf ''; }
-list_baselines() { ls | grep -xE '[0-9]+' | sort -n; }
+list_baselines() { find . -maxdepth 1 -regex './[0-9]+' -printf '%f\\n' | sort -n; }
 first_since() { list_baselines | awk -v at="$1" '{ last = $1 } $1 >= at { exit } END { print last }'; }`
