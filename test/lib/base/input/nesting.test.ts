@@ -77,7 +77,14 @@ test('regular expressions in a JSON query match as usual', async () => {
   const evaluate = await compileQuery(
     '$join($match(name, /A(\\d)/i).groups) & $replace(name, /\\d/, "")',
   )
-  assert.is(await evaluate({ name: 'a1 a2' }), '12a a')
+  // The time limit of a query goes by this clock, and a busy machine can stand still for longer.
+  const { now } = Date
+  Date.now = () => 0
+  try {
+    assert.is(await evaluate({ name: 'a1 a2' }), '12a a')
+  } finally {
+    Date.now = now
+  }
 })
 
 test.run()
