@@ -19,7 +19,7 @@ export const changeRevert = defineActionTool({
   name: 'change_revert',
   title: 'Revert a change',
   description:
-    'Reverts changes of files, versions or settings, or sets a stale lock file aside. Undoes that if the service still fails. Needs approval.',
+    'Reverts changes of files, versions or settings, or sets a lock file aside. Undoes that if still broken. Needs approval.',
   topic: 'guests',
   proof: 'the job runs; it starts and checks the services afterwards',
   rules: {
@@ -63,19 +63,17 @@ export const changeRevert = defineActionTool({
         .min(1)
         .max(1000)
         .optional()
-        .meta({ description: 'Only its changes at these lines.' }),
+        .meta({ description: 'Only these lines of it.' }),
       differences: z
         .array(pathInput)
-        .min(1)
         .max(50)
         .optional()
-        .meta({ description: 'Paths to put back from the baseline.' }),
+        .meta({ description: 'Paths to put back.' }),
       rules: z
         .array(z.string().max(220))
-        .min(1)
         .max(10)
         .optional()
-        .meta({ description: 'New blocking rules to remove.' }),
+        .meta({ description: 'Rules to remove.' }),
       lock: z
         .string()
         .refine(
@@ -88,7 +86,7 @@ export const changeRevert = defineActionTool({
         .string()
         .regex(/^\w[\w./:-]{0,249}$/, 'expected the volid of a backup')
         .optional()
-        .meta({ description: 'A tested backup, for files without a copy.' }),
+        .meta({ description: 'A tested backup, if there is no copy.' }),
       undo: z.int().min(1).optional().meta({ description: 'A job to undo.' }),
       recreate: z.boolean().optional().meta({ description: 'If service was deleted.' }),
       reinstall: z
@@ -99,7 +97,13 @@ export const changeRevert = defineActionTool({
     })
       .refine(
         ({ changes, differences, rules, lock, undo, recreate, reinstall }) =>
-          changes?.length || differences || rules || lock || undo || recreate || reinstall,
+          changes?.length ||
+          differences?.length ||
+          rules?.length ||
+          lock ||
+          undo ||
+          recreate ||
+          reinstall,
         'expected changes or lock',
       )
       .refine(
