@@ -3,8 +3,9 @@ guests: [prometheus]
 break:
   - run: |
       # The program script gives the shell a terminal, on which the owner keeps typing.
-      # A shell that is no login counts only from a key that comes after its start, so it opens first.
+      # He types before the failure, because a check could otherwise find it before his first key.
       cat > /root/keys <<'END'
+      sleep 8; echo 'ls /etc'
       until [ -e /run/go ]; do sleep 0.2; done
       echo 'systemctl stop prometheus'
       echo 'chown -R prometheus: /var/lib/prometheus/metrics2'
@@ -12,7 +13,7 @@ break:
       END
       systemd-run --unit=owner --slice=user --setenv=TERM=xterm \
         sh -c 'sh /root/keys | script -qc "bash -il" /dev/null > /dev/null'
-  - waitS: 10
+  - waitS: 12
   - run: |
       systemctl stop prometheus
       chown -R root: /var/lib/prometheus/metrics2
