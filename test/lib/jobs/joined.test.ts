@@ -57,6 +57,7 @@ test.before.each(async (t) => {
     target: () => `${GUEST}:down`,
     title: () => 'Repair',
     takesWork: () => true,
+    reportsItself: ({ input }) => input.hasIncident === true,
     steps: () => [{ name: 'Call', run }],
   }
   for (const kind of [repair, ...Object.values(kinds)]) jobs.register(kind)
@@ -100,6 +101,12 @@ test('a repair whose change was undone needs no attention once its problem is ov
   const probations = { all: () => [] }
   watchFailedJobs({ bus: t.bus, jobs: t.jobs, clock, incidents, sites, probations }, () => {})
   t.bus.emit('cluster.polled', {})
+  assert.equal(t.listOpen(), [IN_PLACE])
+})
+
+test('the incident of a repair does not stand in for a change that its work has left halfway', async (t) => {
+  for (const left of [UNDONE, IN_PLACE])
+    await t.runRepair({ work: 'trial', left, hasIncident: true })
   assert.equal(t.listOpen(), [IN_PLACE])
 })
 

@@ -27,6 +27,13 @@ test('a day after its snapshot it installs nothing, and cannot be tried again', 
   assert.equal([s.scene.jarvis.jobs.canRetry(job), job.left.followUp.tool], [false, 'guest_update'])
 })
 
+test('after many short absences, it installs nothing behind a snapshot that has grown old', async () => {
+  const s = await open()
+  const id = await s.killAt('Install', ...UPDATE)
+  for (let n = 0; n < 7; n++) await s.away(minutes(55))
+  assert.match((await s.ended(id)).text, /would now lose over 6 hours.*Nothing was installed/)
+})
+
 test('without its snapshot it installs nothing', async () => {
   const s = await open()
   const id = await s.killAt('Install', ...UPDATE)
