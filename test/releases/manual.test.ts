@@ -1,7 +1,6 @@
-/** The examples of docs/api.md and docs/reference/repairs.md, as release 0.6.0 has printed them, still work. */
+/** The examples of docs/api.md, as release 0.6.0 has printed them, still work. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { readOwnRunbook } from '../../lib/assistant/runbooks/own-runbooks.ts'
 import { until } from '../support/until.ts'
 import { request } from './request.ts'
 import { type Upgraded, upgrade } from './upgraded.ts'
@@ -58,19 +57,6 @@ test('a script acts', async () => {
 test('a script asks', async () => {
   const { conversation } = await read('POST /chat {"text":"how is the cluster?"}')
   await follow(`/chat/${conversation}/live`, /nodes/)
-})
-
-test('a runbook has no mistake', () => {
-  const text = `title: Start the media server again
-problem: service.failed
-object: node/pve
-contains: smbd
-overWithin: 2
-steps:
-  - tool: service_start
-    args: { node: pve, service: smbd }
-`
-  assert.equal(readOwnRunbook('media', text).mistakes, [])
 })
 
 test.run()

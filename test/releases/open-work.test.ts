@@ -1,58 +1,22 @@
 /** The work that a release has left open when it was killed goes on after an interrupted update. */
 
-import { spawnSync } from 'node:child_process'
-import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { approve } from '../../cli/drills/owner.ts'
 import { insideOf, restartUnit } from '../../lab/world/insides.ts'
 import { hours, minutes } from '../../lib/base/clock.ts'
 import { restore } from '../../lib/base/db/backup.ts'
-import { openDb } from '../../lib/base/db/db.ts'
-import { schemaVersion } from '../../lib/base/db/migrate.ts'
 import { listHolds } from '../../lib/jobs/versions/packages/holds.ts'
-import { ROOT } from '../simulate/server.ts'
 import { updateSuite } from '../support/update-scene.ts'
 import { readPacked, writeCopies, writeRelease } from './dump.ts'
+import { killMigration, readAll } from './killed-migration.ts'
 import { recorded } from './upgraded.ts'
 
 const { test, open } = updateSuite('the open work of a release')
 
-/** The tiny cache forces the unfinished changes onto the disk. */
-const DIES_WHILE_MIGRATING = `
-import { openDb } from './lib/base/db/db.ts'
-import { migrate, readMigrations } from './lib/base/db/migrate.ts'
-const db = await openDb(process.argv[1])
-db.exec('pragma cache_size = 1')
-const migrations = readMigrations('migrations')
-const last = migrations.at(-1)
-const { step } = last
-last.step = () => {
-  step?.(db)
-  process.kill(process.pid, 'SIGKILL')
-}
-migrate(db, migrations)`
-
-const readAll = async (file: string): Promise<string> => {
-  const db = await openDb(file)
-  const tables = db.all<{ name: string }>(
-    "select name from pragma_table_list where type = 'table' and name not like 'sqlite%' order by name",
-  )
-  const all = [schemaVersion(db), tables.map(({ name }) => db.all(`select * from ${name}`))]
-  db.close()
-  return JSON.stringify(all)
-}
-
-/** Writes the database of a release, and kills its migration. Returns its content, which must be unchanged. */
 const interruptUpdate = async (file: string, schema: number, rows: string[]): Promise<string> => {
   await writeRelease(file, schema, rows)
-  const before = await readAll(file)
-  const args = ['--import', 'tsx', '--input-type=module', '-e', DIES_WHILE_MIGRATING, file]
-  const { signal, stderr } = spawnSync(process.execPath, args, { cwd: ROOT })
-  assert.is(signal, 'SIGKILL', String(stderr))
-  assert.ok(statSync(`${file}-wal`).size > 0)
-  assert.is(await readAll(file), before)
-  return before
+  return killMigration(file)
 }
 
 const goBack = async (file: string, schema: number): Promise<string> => {
@@ -167,6 +131,24 @@ test('the work of 824afcc0 ends properly, and the copy leads back', async () => 
 
   await t.kill()
   assert.is(await goBack(file, 62), before)
+})
+
+/**
+ * `record-repair.ts` has used the real clock, so its times are moved into this scene. The guest runs again, but
+ * this cluster does not know the task that has started it.
+ */
+test('the repair of 83a7847 ends with its incident, and starts nothing twice', async () => {
+  const { at, rows } = readPacked('83a7847', 'open-repair.json.br')
+  const t = await open()
+  const { scene } = t
+  const move = (time: string): string => `${Number(time) - at + scene.clock.now()}`
+  const moved = rows.map((row) => row.replace(/\b\d{13}\b/g, move))
+  await t.away(minutes(1), () => interruptUpdate(join(scene.machine.data, 'jarvis.db'), 35, moved))
+  const { incidents, jobs } = scene.jarvis
+  const { text, input } = await t.ended(1)
+  assert.match(text, 'outcome unknown')
+  await t.until(() => incidents.find(input.incident).state === 'resolved', minutes(20))
+  assert.equal([jobs.open(), t.tasksOn(303)], [[], []])
 })
 
 test.run()

@@ -105,6 +105,8 @@ release('what people stored is shown and in force', async (name, jarvis) => {
   assert.equal([limits.nodeActions, limits.sameActions], [7, 9])
   assert.is(overrides[0].why, 'never unasked')
   if (name === 'ab1728d') return
+  const { title, mistakes } = await json('alice GET /runbooks/media')
+  assert.equal([title, mistakes], ['Start the media server again', []])
   assert.match(await text('alice GET /settings/secrets'), 'duckdns-token')
   assert.match(await text('alice GET /environments/blog/file'), 'My blog')
 })

@@ -1,8 +1,8 @@
 /**
- * Records the running updates of 237ead13 for `open-updates.test.ts`. The code of that release plays each case in
+ * Records the running updates of a release for `open-updates.test.ts`. The code of that release plays each case in
  * its own simulated cluster, and is killed at the begin of a step.
  *
- *     node --import tsx test/releases/record-updates.ts CHECKOUT
+ *     node --import tsx test/releases/record-updates.ts CHECKOUT NAME [CASE_THAT_IT_LACKS…]
  */
 
 import { rmSync, writeFileSync } from 'node:fs'
@@ -39,8 +39,9 @@ const CASES = [
   ['bad image', publishBadImage, ['Roll back', 'Result']],
 ] as const
 
+const [release, ...lacking] = process.argv.slice(3)
 const cases = {}
-for (const [name, publish, moments] of CASES)
+for (const [name, publish, moments] of CASES.filter(([name]) => !lacking.includes(name)))
   for (const moment of moments) {
     const t = await open()
     const { scene, world } = t
@@ -57,5 +58,5 @@ for (const [name, publish, moments] of CASES)
     console.log(`${name}: ${moment}`)
   }
 const packed = brotliCompressSync(JSON.stringify(cases))
-writeFileSync(join(import.meta.dirname, '237ead13/open-updates.json.br'), packed)
+writeFileSync(join(import.meta.dirname, release, 'open-updates.json.br'), packed)
 process.exit()

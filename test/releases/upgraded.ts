@@ -1,4 +1,4 @@
-/** Today's Jarvis in demo mode on the data that a release has written, at the time of the recording. */
+/** Today's Jarvis in demo mode on the data that a release has written, at the time of the recording, after a killed migration. */
 import {
   cpSync,
   existsSync,
@@ -7,6 +7,7 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  writeFileSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -17,14 +18,26 @@ import { type Db, openDb } from '../../lib/base/db/db.ts'
 import { silentLog } from '../../lib/base/log.ts'
 import { root, run } from '../cli/driver.ts'
 import { alice } from '../support/cast.ts'
+import { killMigration } from './killed-migration.ts'
 import type { Access, Product } from './request.ts'
 
 const RECORDINGS = join(root, 'test/releases')
 
+/** Each release with runbooks of the owner has printed this one in its manual. */
+const RUNBOOK = `title: Start the media server again
+problem: service.failed
+object: node/pve
+contains: smbd
+overWithin: 2
+steps:
+  - tool: service_start
+    args: { node: pve, service: smbd }
+`
+
 export const recorded = (release: string, file: string): string =>
   readFileSync(join(RECORDINGS, release, file), 'utf8')
 
-const schemaOf = (release: string): number =>
+export const schemaOf = (release: string): number =>
   Number(/^pragma user_version = (\d+)/.exec(recorded(release, 'jarvis.sql'))![1])
 
 /** The newest release comes first. */
@@ -68,6 +81,9 @@ export const upgrade = async (release: string): Promise<Upgraded> => {
   const files = join(RECORDINGS, release, 'files')
   if (existsSync(files)) cpSync(files, data, { recursive: true })
   ;(await dbOf(release, join(data, 'jarvis.db'))).close()
+  await killMigration(join(data, 'jarvis.db'))
+  mkdirSync(join(data, 'runbooks'))
+  writeFileSync(join(data, 'runbooks/media.yaml'), RUNBOOK)
   const jarvis = await startJarvis({ config, log: silentLog, version: '9.8.7', clock })
   return {
     ...access,
