@@ -75,6 +75,24 @@ test('the incident of a database goes on while its application is down', async (
   assert.equal([t.ended().length, t.alerts().length], [1, 3])
 })
 
+test('a check that passes again does not resolve a crash loop that Jarvis can no longer see', async () => {
+  const t = await openShop(1)
+  const { insides } = t.stage.sites.home
+  t.part('db').crashes = true
+  t.part('web').conduct = { answers: 500 }
+  await t.until(() => t.alerts().length > 0)
+  let unread = { containers: undefined, incomplete: ['containers'] }
+  insides.onLook(() => Object.assign(insides.of('guest/103'), unread))
+  await t.until(() => t.incidents()[0].kind === 'check.down')
+  t.part('web').conduct = undefined
+  await t.stage.pass(minutes(10))
+  assert.equal([t.incidents().length, t.recoveries()], [1, []])
+
+  unread = undefined
+  t.part('db').crashes = false
+  await t.until(() => t.recoveries().length > 0, minutes(20))
+})
+
 test('after a revert that cures only the database, the next alert is about the application', async () => {
   const t = await openShop(1)
   const { stage, alice } = t
