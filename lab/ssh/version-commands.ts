@@ -30,7 +30,7 @@ export const versionScripts: Record<string, GuestScript> = {
   'versions-start': start,
   'versions-report': report,
   'baseline-take': () => lines('end'),
-  'data-list': () => lines('end'),
+  'data-list': (_, guest) => lines(...(guest.data?.dataListing ?? []), 'end'),
   'data-run': () => lines('end'),
   'program-set-aside': () => lines('end'),
 }

@@ -126,6 +126,8 @@ export type GuestData = {
   isServiceBroken?: boolean
   /** The KiB of each copy that Jarvis keeps, by the id of its version. */
   keptVersions?: Record<string, number>
+  /** The lines that list the data of its services. */
+  dataListing?: string[]
   /** Its configuration by path, with the time of the last write (ms). Jarvis surveys only a guest that has files. */
   files?: Record<string, { text: string; at: number }>
   /** Its main service needs a folder in /tmp. */

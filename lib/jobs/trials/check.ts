@@ -82,10 +82,11 @@ export const judgeTrial = async (
     hasNewDocker: starts.some(({ name }) => name === 'docker.service'),
   })
   if (verdict.is !== 'works') await keepNewError(run, goal, at)
-  else if (input.hasIncident && !hasKind(input, 'script', 'undo'))
-    await noteNewBeginning(
-      run,
-      services.map(({ name }) => name),
-    )
+  // After "unsure", the checks may still pass later, which would resolve the incident.
+  if (verdict.is !== 'broken' && input.hasIncident && !hasKind(input, 'script', 'undo'))
+    await noteNewBeginning(run, services).catch((thrown) => {
+      // The judge may be unsure because the guest does not answer, and that verdict must stand.
+      if (verdict.is === 'works') throw thrown
+    })
   return judgeData(run, verdict)
 }

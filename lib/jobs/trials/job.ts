@@ -6,6 +6,7 @@ import { someOf } from '../../base/format.ts'
 import type { Left } from '../../base/job.ts'
 import { keyOf } from '../../base/keys.ts'
 import { keyIn } from '../../base/sites.ts'
+import { describeDoubt, LOOK_FOR_DATA } from '../../cluster/changes/data/inspect.ts'
 import { KEPT_IN } from '../../cluster/changes/types.ts'
 import { describePlace, machineKey } from '../../cluster/machine.ts'
 import { runChecks } from '../judge/health.ts'
@@ -41,7 +42,7 @@ import {
   type TrialRun,
   type TrialSteps,
 } from './types.ts'
-import { recallDoubtfulData, requireUsableData } from './versions/data.ts'
+import { noteNewBeginning, recallDoubtfulData, requireUsableData } from './versions/data.ts'
 import { hasBegunRollback } from './versions/former-rollback.ts'
 
 /** The lines of a log have their times in whole seconds. */
@@ -123,10 +124,12 @@ const keep: Work = async (run, input) => {
     expected &&
     triesStart &&
     (await once(run.step, 'works unchanged', () => worksUnchanged(run, expected)))
-  )
-    throw new AppError('conflict', 'The application works again without the revert.', {
-      code: 'nothing-to-mend',
-    })
+  ) {
+    const text = 'The application works again without the revert.'
+    const place = await noteNewBeginning(run, expected.services)
+    if (place) throw new AppError('failed', `${text} ${describeDoubt(place)}`, { code: 'unsure' })
+    throw new AppError('conflict', text, { code: 'nothing-to-mend' })
+  }
   if (input.going) await requireUsableData(run, input.going)
   for (const { kind, part } of input.parts)
     await once(run.step, `kept ${kind}`, async () => TRIAL_KINDS[kind]!.keep?.(run, part) ?? '')
@@ -266,6 +269,8 @@ const conclude: Work = async (run, input) => {
 
 const describeLeft = (saved: Saved, input: TrialInput): Left | undefined => {
   const { label } = input.guest
+  if (recall(saved, KEEP, 'works unchanged') && recallDoubtfulData(saved))
+    return { text: LOOK_FOR_DATA, mayLackData: true }
   if (listBegun(saved, input).length === 0)
     return saved.savedBy(START)
       ? undefined
@@ -285,8 +290,7 @@ const describeLeft = (saved: Saved, input: TrialInput): Left | undefined => {
   const text = `What Jarvis has changed ${describePlace(input.guest)} ${state}.`
   const kept = describeKept(saved, input)
   if (!recallDoubtfulData(saved)) return { text: joinSentences([text, kept]) }
-  const advice = 'Look whether the application has its data.'
-  return { text: joinSentences([text, kept, advice]), mayLackData: true }
+  return { text: joinSentences([text, kept, LOOK_FOR_DATA]), mayLackData: true }
 }
 
 const STAGES: Record<string, Work> = {

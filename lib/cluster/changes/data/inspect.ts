@@ -231,8 +231,9 @@ export const findEmptyStart = async (
 export const findNewBeginning = async (
   site: DatabaseSite,
   machine: Machine,
-  names: readonly string[],
+  named: readonly { name: string }[],
 ): Promise<string | undefined> => {
+  const names = named.map(({ name }) => name)
   const { services = [] } = site.changes.surveyOf(machineKey(machine)) ?? {}
   for (const service of services.filter(({ name }) => names.includes(name))) {
     const [record] = listRecords(site, machine, service)
@@ -265,6 +266,8 @@ export const describeUnrecorded = (services: readonly string[]): string =>
 /** Returns a sentence. */
 export const describeDoubt = (doubtful: string): string =>
   `It may have started without the data in ${harmless(doubtful, 200)}.`
+
+export const LOOK_FOR_DATA = 'Look whether the application has its data.'
 
 export const adviseRestore = (elsewhere: string): string =>
   `Repair the newer version, or first bring that data back from a snapshot or backup of ${elsewhere}.`

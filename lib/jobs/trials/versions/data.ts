@@ -40,13 +40,14 @@ export const requireUsableData = async (
   })
 }
 
-/** It belongs to the step that checks. A service that has lost its folder writes new settings, and a revert of those would only hide the loss. */
+/** It belongs to the step that has seen the services run. A service that has lost its folder writes new settings, and a revert of those would only hide the loss. */
 export const noteNewBeginning = async (
   { site, guest, step }: TrialRun,
-  services: readonly string[],
-): Promise<void> => {
+  services: readonly { name: string }[],
+): Promise<string | undefined> => {
   const place = await findNewBeginning(site, guest.ref, services)
   if (place) record.set(step, 'doubtful data', place)
+  return place
 }
 
 /** No check tells a start without that data from one with it, so only the owner can. */
