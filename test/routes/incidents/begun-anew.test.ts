@@ -28,20 +28,19 @@ const openRecorded = async () => {
   makeFolder()
   await stage.pass(minutes(65))
 
-  let incident: number
   const revert = async () => {
     const findChanges = () => outages()[0]?.outage?.suspects?.[0]?.changes
     await until(() => outages()[0]?.incident && findChanges())
-    incident = outages()[0].incident
+    const { incident } = outages()[0]
     const args = { vmid: 303, changes: findChanges() }
     void stage.tools.call({ tool: 'change_revert', args, caller: person })
     await until(() => stage.safety.approvals.waiting().length > 0)
     await approveIn(stage, alice, stage.safety.approvals.waiting()[0].id)
     const findJob = () => stage.jobs.list({ kind: 'change-revert' })[0]
     await until(() => findJob()?.endedAt, minutes(40))
-    return findJob()
+    return { ...findJob(), incident }
   }
-  const resolvesOnlyAfterDismissal = async ({ id }): Promise<void> => {
+  const resolvesOnlyAfterDismissal = async ({ id, incident }): Promise<void> => {
     const hasEnded = (): boolean => stage.incidents.find(incident).endedAt !== undefined
     await stage.pass(minutes(6))
     assert.equal([stage.checks.find('home').status, hasEnded()], ['up', false])
@@ -81,6 +80,26 @@ test('nor does the plain start that comes before a revert', async () => {
   const job = await revert()
   assert.is(guest.data.files[CONFIG].text, text)
   await resolvesOnlyAfterDismissal(job)
+})
+
+test('nor does a start by Jarvis, unless the folder is the old one', async () => {
+  const { stage, unit, alerts, until, makeFolder, resolvesOnlyAfterDismissal } =
+    await openRecorded()
+  stage.safety.settings.set({ level: 3 }, 'alice')
+  const crash = async (before = () => {}) => {
+    const known = stage.jobs.list({ kind: 'runbook' }).length
+    unit().state = 'failed'
+    before()
+    await until(() => stage.jobs.list({ kind: 'runbook' }).length > known)
+    await until(() => stage.jobs.open().length === 0)
+    return stage.jobs.list({ kind: 'runbook' })[0]
+  }
+  assert.is((await crash()).state, 'done')
+  await stage.pass(minutes(35))
+  const job = await crash(makeFolder)
+  await resolvesOnlyAfterDismissal({ id: job.id, incident: job.input.incident })
+  const { text } = alerts().find(({ text }) => text.includes(`without the data in ${PLACE}`))
+  assert.match(text, 'Dismiss this incident once you have dealt with it.')
 })
 
 test.run()
