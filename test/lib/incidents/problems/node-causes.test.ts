@@ -119,6 +119,17 @@ test('a socket is no problem of its own while its service has an incident', () =
   assert.equal(listFailed(' docker.service'), [])
 })
 
+test('the incident of a socket is not over while its service has one', () => {
+  const isOver = (open: string): boolean =>
+    lookForProblems(
+      sceneOf(calmEvening(), {
+        probes: probed({ failedUnits: [] }),
+        sinceOf: (id) => (id.endsWith(open) ? 1 : undefined),
+      }),
+    ).isOver({ kind: 'service.failed', object: 'node/agent1', detail: 'docker.socket' })
+  assert.equal([isOver(' other.service'), isOver(' docker.service')], [true, false])
+})
+
 test('the path of a mount is read as systemd escapes it', () => {
   assert.equal(mountsOf(['mnt-my\\x2dnas-B\\xc3\\xbccher.mount'], '/mnt/my-nas/Bücher,mp=/a'), [
     ['mount.failed', '/mnt/my-nas/Bücher', 'crit', [303]],
