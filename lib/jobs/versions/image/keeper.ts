@@ -13,6 +13,13 @@ export const toVersionId = (imageId: string): string => imageId.replace('sha256:
 export const LOCATE_IMAGE = `locate_image() { echo "${locateVersion('image-')}\${1#sha256:}"; }`
 export const ARCHIVE = 'image.tar.gz'
 
+/** `locate_store` prints the folder of the images. A containerd that Docker has started itself keeps them in Docker's folder. */
+export const LOCATE_STORE = `has_containerd_store() { docker info --format '{{.DriverStatus}}' | grep -q io.containerd; }
+locate_store() (
+  root=$(docker info --format '{{.DockerRootDir}}')
+  if has_containerd_store && [ ! -d "$root/containerd/daemon" ]; then echo /var/lib/containerd; else echo "$root"; fi
+)`
+
 /** Takes an image, and fails if it is gone. The official images of databases state their version only in a variable. */
 export const PRINT_VERSION = `print_version() {
   said=$(timeout -s KILL 20 docker image inspect --format '{{json .Config}}' "$1") || return
@@ -70,16 +77,17 @@ const HAS_LAYERS = `has_layers() {
 
 /**
  * Both take the id of the image and its containers. An image that is saved by its id moves no tag when it is loaded.
- * Docker first unpacks the image in its own folder, which may lie on another disk.
+ * The classic store first unpacks the image in its own folder, which may lie on another disk. That of containerd streams it.
  */
 const functions = `${PRINT_RECORD}
 ${PRINT_VERSION}
 ${NOTE_CONTAINERS}
 ${HAS_LAYERS}
+${LOCATE_STORE}
 measure() { bytes=$(docker image inspect --format '{{.Size}}' "$1") && echo $((bytes / 1024 + 1)); }
 keep() {
   image=$1; shift
-  df -Pk "$(docker info --format '{{.DockerRootDir}}')" | awk -v size="$(measure "$image")" 'NR == 2 { exit $4 < 3 * size }' ||
+  has_containerd_store || df -Pk "$(locate_store)" | awk -v size="$(measure "$image")" 'NR == 2 { exit $4 < 3 * size }' ||
     { echo 'Docker has no room to export the image.' >&2; return 1; }
   print_version "$image" >version || return
   for container; do

@@ -1,18 +1,21 @@
 /** The detached run that brings an image back into a guest, and gives it to its containers. */
 import { UNCHANGED } from '../../steps/detached.ts'
 import { defineDockerRun, RESERVE } from '../../updates/images/scripts.ts'
-import { ARCHIVE, LOCATE_IMAGE } from './keeper.ts'
+import { ARCHIVE, LOCATE_IMAGE, LOCATE_STORE } from './keeper.ts'
 import { REPLACE } from './record-script.ts'
 
 /**
  * `obtain` takes the id of an image, its name, and its `REPOSITORY@DIGEST` or `-`. The registry comes before the archive,
- * because a loaded image lacks the digest by which its updates are found. A load needs room for the image twice.
+ * because a loaded image lacks the digest by which its updates are found. A load needs room for the archive twice.
+ * The containerd store exports packed layers, so the size that was measured for the copy (KiB) may be larger.
  */
 export const OBTAIN = `${LOCATE_IMAGE}
+${LOCATE_STORE}
 has_image() { docker image inspect "$1" >/dev/null 2>&1; }
 load() {
   gzip -t "$1" 2>/dev/null || { echo "E: The kept copy of $2 is damaged."; return 1; }
-  df -Pk "$(docker info --format '{{.DockerRootDir}}')" | awk -v bytes="$(gzip -dc "$1" | wc -c)" 'NR == 2 { exit $4 < bytes / 512 + ${RESERVE} }' ||
+  df -Pk "$(locate_store)" | awk -v bytes="$(gzip -dc "$1" | wc -c)" -v size="$(cut -d ' ' -f 2 "\${1%/*}/.jarvis-kind" 2>/dev/null)" '
+    NR == 2 { exit $4 < bytes / 512 + ${RESERVE} || $4 < size + ${RESERVE} }' ||
     { echo "E: Docker has no room to load the kept copy of $2."; return 1; }
   docker image load -q -i "$1"
 }
