@@ -14,7 +14,9 @@ import {
   type Installed,
   type LabSupervisor,
   type Reply,
+  start,
 } from './supervisor.ts'
+import { watchCore } from './watchdog.ts'
 
 const CONFIG = '/mnt/data/supervisor/homeassistant'
 export const CONFIGURATION = `${CONFIG}/configuration.yaml`
@@ -69,7 +71,16 @@ export const installHomeAssistant = (world: World, prefix = 'app'): LabSuperviso
       })
     containers.push(container)
   }
-  supervisor.onChange = show
+  const follow = watchCore(
+    supervisor,
+    world.after,
+    () => !world.docker.find('homeassistant')?.conduct,
+  )
+  supervisor.onChange = (one) => {
+    show(one)
+    supervisor.onStart?.(one)
+    if (one === supervisor.core) follow()
+  }
   supervisor.findTypo = () => {
     const [error] = parseDocument(guest.data?.files?.[CONFIGURATION]?.text ?? '').errors
     return (
@@ -88,11 +99,26 @@ export const installHomeAssistant = (world: World, prefix = 'app'): LabSuperviso
       ),
     )
   for (const one of [supervisor.core, ...supervisor.addons]) show(one, since)
+  const own = world.docker.find('hassio_supervisor')!
+  own.onStart = () => Object.assign(supervisor, { isSilent: false, jobs: [] })
+  let bootedAt = guest.states.at(-1)!.since
+  world.onGuests(() => {
+    const { status, since: at } = guest.states.at(-1)!
+    if (status !== 'running' || at === bootedAt) return
+    bootedAt = at
+    for (const one of containers) if (one.name.startsWith('hassio_')) world.docker.restart(one)
+    for (const one of [...supervisor.addons, supervisor.core]) start(supervisor, one)
+  })
   const text = '# Loads the usual integrations.\ndefault_config:\nlogger:\n  default: warning\n'
   guest.data = { ...guest.data, files: { [CONFIGURATION]: { text, at: since } } }
   systems.set(guest, { supervisor, runs: new Map() })
   return supervisor
 }
+
+const listAnswers = (supervisor: LabSupervisor, paths: string[]): string[] =>
+  paths
+    .map((path) => answerRequest(supervisor, path))
+    .flatMap((reply) => (reply.result === 'ok' ? JSON.stringify(reply.data) : []))
 
 /** Returns the part `supervisor` of a look, which is empty in any other guest. */
 export const listSupervisorRows = (guest: Guest, { docker }: World): string[] => {
@@ -101,11 +127,9 @@ export const listSupervisorRows = (guest: Guest, { docker }: World): string[] =>
   const rows: object[] = [{ backups_changed: `${supervisor.backups.length}` }]
   if (supervisor.core.state === 'started' && !docker.find('homeassistant')?.conduct)
     rows.push({ has_socket: true }, describeCore(supervisor))
-  for (const path of ['jobs/info', 'core/info', 'addons']) {
-    const reply = answerRequest(supervisor, path)
-    if (reply.result === 'ok') rows.push(reply.data)
-  }
-  return rows.map((one) => JSON.stringify(one))
+  return rows
+    .map((one) => JSON.stringify(one))
+    .concat(listAnswers(supervisor, ['jobs/info', 'core/info', 'addons']))
 }
 
 const listBackupRows = ({ backups, isSilent }: LabSupervisor): string[] =>
@@ -175,6 +199,10 @@ export const supervisorScripts: Record<
   'supervisor-state': (_, guest, __, world) => lines(...listSupervisorRows(guest, world), 'end'),
   'supervisor-backups': (_, guest) =>
     lines(...listBackupRows(systems.get(guest)!.supervisor), 'end'),
+  'supervisor-conditions'(_, guest) {
+    const paths = ['jobs/info', 'supervisor/info', 'host/info', 'network/info']
+    return lines(...listAnswers(systems.get(guest)!.supervisor, paths), 'end')
+  },
   'supervisor-log': () => lines('s6-rc: info: service legacy-services successfully stopped'),
   'supervisor-order'(commands, guest) {
     const { code, log } = orderAll(commands, guest)

@@ -23,11 +23,13 @@ type Backup = {
   addons: Installed[]
 }
 
+export type Job = { name: string; reference: string | null; done: boolean; child_jobs?: Job[] }
+
 export type LabSupervisor = {
   core: Installed
   addons: Installed[]
   backups: Backup[]
-  jobs: { name: string; reference: string | null; done: boolean }[]
+  jobs: Job[]
   /** `at` in ms. */
   integrations: { name: string; version: string; at: number }[]
   /** These versions of Core, an add-on or an integration crash. */
@@ -36,6 +38,13 @@ export type LabSupervisor = {
   isMigrating?: boolean
   isSilent?: boolean
   isOffline?: boolean
+  isUnhealthy?: boolean
+  needsUpdate?: boolean
+  freeGiB: number
+  ignoredConditions: string[]
+  /** Only a good start of Core clears this. Until 0ba7dd2a6, the watchdog waits for that and makes no attempt. */
+  hasStartFailed?: boolean
+  retriesFailedStart?: boolean
   /** A backup succeeds without its add-ons, as it does when they cannot be saved. */
   skipsAddOns?: boolean
   /** The paths of all POST requests. */
@@ -43,6 +52,8 @@ export type LabSupervisor = {
   now(): number
   findTypo(): string | undefined
   onChange(one: Installed): void
+  /** A test gives the new container its conduct here, before the watchdog sees it. */
+  onStart?(one: Installed): void
 }
 
 export const createSupervisor = (now: () => number): LabSupervisor => ({
@@ -77,6 +88,8 @@ export const createSupervisor = (now: () => number): LabSupervisor => ({
   integrations: [{ name: 'tapo', version: '3.1.0', at: now() - 86_400_000 }],
   badVersions: [],
   mode: 'normal',
+  freeGiB: 20,
+  ignoredConditions: [],
   orders: [],
   now,
   findTypo: () => undefined,
@@ -91,16 +104,31 @@ export const start = (supervisor: LabSupervisor, one: Installed, isSafe = false)
   const loaded = isCore && !isSafe ? [one, ...supervisor.integrations] : [one]
   const crashes = loaded.some(({ version }) => supervisor.badVersions.includes(version))
   one.state = crashes ? 'error' : 'started'
+  if (isCore) supervisor.hasStartFailed = crashes
   if (isCore) supervisor.mode = isSafe ? 'safe' : 'normal'
   if (isCore && supervisor.findTypo()) supervisor.mode = 'recovery'
   supervisor.onChange(one)
   return isCore && crashes ? fail('Unknown error, see Supervisor logs') : succeed()
 }
 
+/** Returns the refusal of a job whose conditions are not met. */
+const block = (supervisor: LabSupervisor, conditions: string[]): Reply | undefined => {
+  const faults: Record<string, string | false | undefined> = {
+    healthy: supervisor.isUnhealthy && 'system is not healthy',
+    supervisor_updated: supervisor.needsUpdate && 'supervisor needs to be updated first',
+    free_space: supervisor.freeGiB < 2 && 'not enough free space',
+    internet_host: supervisor.isOffline && 'no host internet connection',
+  }
+  const unmet = conditions.find((one) => faults[one] && !supervisor.ignoredConditions.includes(one))
+  return unmet ? fail(`blocked from execution, ${faults[unmet]}`) : undefined
+}
+
+const TO_RESTORE = ['healthy', 'free_space', 'internet_host']
+
 /** The Supervisor starts the new version only if the former one was running. */
 const update = (supervisor: LabSupervisor, one: Installed, version: string): Reply => {
-  if (supervisor.isOffline)
-    return fail("'HomeAssistantCore.update' blocked from execution, no host internet connection")
+  const refusal = block(supervisor, [...TO_RESTORE, 'supervisor_updated'])
+  if (refusal) return refusal
   if (version === one.version) return fail(`Version ${version} is already installed`)
   one.version = version
   if (one.state === 'started') start(supervisor, one)
@@ -112,6 +140,8 @@ const control = (supervisor: LabSupervisor, one: Installed, verb: string, body: 
   if (verb === 'check') return typo ? fail(typo) : succeed()
   if (one === supervisor.core && supervisor.isMigrating && verb !== 'start')
     return fail('Offline database migration in progress, try again after it has completed')
+  if (one === supervisor.core && supervisor.jobs.some(({ child_jobs }) => child_jobs?.length))
+    return fail('Another job is running for job group home_assistant_core')
   if (verb === 'update') return update(supervisor, one, String(body.version ?? one.latest))
   if (verb === 'start' && one.state === 'started') return succeed()
   if (verb !== 'stop') return start(supervisor, one, body.safe_mode === true)
@@ -136,6 +166,8 @@ const backUp = ({ backups, addons, skipsAddOns, now }: LabSupervisor, body: Fiel
 }
 
 const restore = (supervisor: LabSupervisor, backup: Backup, body: Fields): Reply => {
+  const refusal = block(supervisor, TO_RESTORE)
+  if (refusal) return refusal
   if (backup.protected) return fail(`Invalid password for backup ${backup.slug}`)
   if (body.homeassistant !== false) return fail('No Home Assistant Core data inside the backup')
   for (const saved of select(backup.addons, body)) {
@@ -165,7 +197,19 @@ export const answerRequest = (supervisor: LabSupervisor, path: string, body?: Fi
   const [section, subject = '', verb = ''] = path.split('/')
   if (supervisor.isSilent) return fail('System is not ready with state: setup')
   if (body) supervisor.orders.push(path)
-  if (path === 'jobs/info') return succeed({ ignore_conditions: [], jobs })
+  if (path === 'jobs/info')
+    return succeed({ ignore_conditions: supervisor.ignoredConditions, jobs })
+  if (path === 'host/info') return succeed({ disk_free: supervisor.freeGiB })
+  if (path === 'network/info')
+    return succeed({
+      host_internet: !supervisor.isOffline,
+      supervisor_internet: !supervisor.isOffline,
+    })
+  if (path === 'supervisor/info')
+    return succeed({
+      healthy: !supervisor.isUnhealthy,
+      update_available: supervisor.needsUpdate === true,
+    })
   if (path === 'core/info') return succeed(describeVersions(core))
   if (path === 'addons')
     return succeed({

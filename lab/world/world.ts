@@ -238,5 +238,6 @@ export const createWorld = (options: WorldOptions) => {
     /** Called when a guest was started, stopped, created, deleted or moved. */
     onGuests: (watcher: () => void) => void guestWatchers.push(watcher),
     now: () => clock.now(),
+    after: (ms: number, work: () => void) => clock.after(ms, work),
   }
 }

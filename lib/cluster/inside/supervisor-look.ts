@@ -4,10 +4,14 @@ import { row, text } from '../proxmox/decode.ts'
 import { CORE, findSupervised, SUPERVISOR_DATA } from './home-assistant.ts'
 import type { GuestContainer, Supervised, Supervisor, SupervisorWork } from './types.ts'
 
-/** Takes a filter for jq, and a command. With `--raw-json`, `ha` exits with 0 after an error too. */
+/**
+ * Takes a filter for jq, and a command. With `--raw-json`, `ha` exits with 0 after an error too. Before version 19 of
+ * the system, `ha` is a script around `docker exec`. The `timeout` of BusyBox ends only that script, so its group follows.
+ */
 export const ASK_HA = `ask_ha() {
   filter=$1; shift
-  $limit ha "$@" --raw-json </dev/null | jq -cr "select(.result == \\"ok\\") | .data | $filter" | grep .
+  { setsid $limit ha "$@" --raw-json </dev/null & wait $!; kill -KILL "-$!" 2>/dev/null; } |
+    jq -cr "select(.result == \\"ok\\") | .data | $filter" | grep .
 }`
 
 /** Core serves its API to the host on this socket since 2026.4. The Supervisor does not pass its mode on. */
@@ -24,12 +28,12 @@ supervisor() {
   elif since=$($limit docker container inspect --format '{{.State.StartedAt}}' ${CORE}); then
     $limit docker logs --since "$since" ${CORE} 2>&1 | head -n 300 | grep -qi 'activating recovery mode' && echo '{"recovery_mode":true}'
   fi
-  ask_ha '{jobs: [.jobs[] | select(.done == false) | {name, reference}]}' jobs info &&
+  ask_ha '{jobs: [.jobs[] | select(.done == false) | {name, reference, child_jobs: [.child_jobs[]? | {done}]}]}' jobs info &&
     ask_ha '{version, version_latest, update_available}' core info &&
     ask_ha '{addons: [.addons[] | {slug, name, state, version, version_latest, update_available}]}' addons
 }`
 
-type Fields = Record<string, unknown>
+export type Fields = Record<string, unknown>
 
 const MOST_ROWS = 200
 
@@ -41,6 +45,9 @@ export const listObjects = (output: string): Fields[] =>
       return []
     }
   })
+
+export const mergeObjects = (output: string): Fields =>
+  Object.fromEntries(listObjects(output).flatMap(Object.entries))
 
 export const listRows = (value: unknown): Fields[] =>
   Array.isArray(value) ? value.slice(0, MOST_ROWS).map(row) : []
@@ -61,7 +68,10 @@ const JOBS: readonly [RegExp, SupervisorWork['is']][] = [
 const parseJob = (job: Fields): SupervisorWork | [] => {
   const name = text(job.name) ?? ''
   const [, is] = JOBS.find(([pattern]) => pattern.test(name)) ?? []
-  if (!is) return []
+  // Between its attempts, a watchdog only waits, and after a failed start of Core it may do so for ever.
+  const isWaiting =
+    name.endsWith('_after_problem') && listRows(job.child_jobs).every(({ done }) => done)
+  if (!is || isWaiting) return []
   if (name.startsWith('home_assistant')) return { is, on: CORE }
   return { is, on: /^(?:addon|app)_/.test(name) ? readWord(job.reference) : undefined }
 }
@@ -82,7 +92,7 @@ const parseMode = (fields: Fields): Supervisor['mode'] => {
 }
 
 export const parseSupervisor = (output: string): Supervisor => {
-  const fields: Fields = Object.fromEntries(listObjects(output).flatMap(Object.entries))
+  const fields = mergeObjects(output)
   const work = listRows(fields.jobs).flatMap(parseJob)
   const recorder = row(fields.recorder_state ?? {})
   // The database may lie in an add-on, so a migration concerns all containers.

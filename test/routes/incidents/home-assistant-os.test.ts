@@ -110,9 +110,7 @@ test('Core and the add-ons are the applications, also while an add-on is stopped
 for (const symptom of ['crashes', 'never opens its port'])
   test(`one button brings the former Core back if the new one ${symptom}`, async () => {
     const { stage, supervisor, update, press, awaitEnd } = await openSystem()
-    const show = supervisor.onChange
-    supervisor.onChange = (one) => {
-      show(one)
+    supervisor.onStart = (one) => {
       const core = stage.world.docker.find('homeassistant')
       if (core && one.version === '2026.12.0') core.conduct = { answers: 'closed' }
     }
@@ -120,6 +118,39 @@ for (const symptom of ['crashes', 'never opens its port'])
     await press('Go back to 2026.11.3')
     await awaitEnd()
     assert.equal([supervisor.core.version, supervisor.core.state], ['2026.11.3', 'started'])
+  })
+
+test('the former Core comes back after the watchdog has tried the new one five times', async () => {
+  const { supervisor, update, press, awaitEnd } = await openSystem()
+  supervisor.retriesFailedStart = true
+  await update('core update', ['2026.12.0'])
+  await press('Go back to 2026.11.3')
+  await awaitEnd()
+  assert.equal([supervisor.core.version, supervisor.core.state], ['2026.11.3', 'started'])
+})
+
+for (const [command, faults] of [
+  ['core update', { needsUpdate: 'update of the Supervisor', isOffline: 'no internet' }],
+  [`addons update ${ZIGBEE}`, { isUnhealthy: 'unhealthy', isOffline: 'no internet' }],
+])
+  test(`the conditions for taking "${command}" back are read before anything is stopped`, async () => {
+    const { stage, supervisor, update, call } = await openSystem()
+    runHa(supervisor, 'backups new')
+    const args = await update(command)
+    supervisor.orders.length = 0
+    for (const [fault, words] of Object.entries(faults)) {
+      supervisor[fault] = true
+      assert.match((await call('change_revert', args)).text, words)
+      supervisor[fault] = false
+    }
+    supervisor.freeGiB = 1.9
+    assert.match((await call('change_revert', args)).text, 'less than 2 GiB')
+    assert.equal([supervisor.orders, stage.jobs.list({ kind: 'change-revert' })], [[], []])
+    Object.assign(supervisor, {
+      ignoredConditions: ['free_space'],
+      needsUpdate: command !== 'core update',
+    })
+    assert.is((await runJob(stage, 'change_revert', args)).state, 'done')
   })
 
 test('an add-on comes back from its backup, and the confirmation names the loss', async () => {

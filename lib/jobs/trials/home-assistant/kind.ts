@@ -23,6 +23,7 @@ import {
 } from '../types.ts'
 import { versionsKind } from '../versions/kind.ts'
 import type { Versions } from '../versions/plan.ts'
+import { explainUnmet, READ_CONDITIONS } from './conditions.ts'
 import { READ_BACKUPS } from './scripts.ts'
 import { awaitTurn, isSupervised, order, readSupervisor, SILENT } from './supervisor.ts'
 
@@ -137,6 +138,9 @@ const plan = async (request: TrialRequest): Promise<PlannedPart<FormerVersion> |
   if (to === from) return undefined
   const part = { container: first.name, title, from, to }
   const card = slug ? await planAddOn(request, part, slug) : await planCore(request, part)
+  const conditions = await runScript(request, READ_CONDITIONS, [])
+  const obstacle = explainUnmet(conditions, slug ? 'restore' : 'update')
+  if (obstacle) throw refuse('supervisor', obstacle)
   return {
     ...card,
     title: `Go back to ${title} ${to}`,

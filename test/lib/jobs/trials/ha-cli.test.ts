@@ -5,7 +5,7 @@
 import { execFile, execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:http'
+import { createServer, type ServerResponse } from 'node:http'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { text } from 'node:stream/consumers'
@@ -27,6 +27,10 @@ import { HAS_DOCKERD, LOOK } from '../../../../lib/cluster/inside/script.ts'
 import { parseSupervisor } from '../../../../lib/cluster/inside/supervisor-look.ts'
 import { guestScript } from '../../../../lib/cluster/machine.ts'
 import { START } from '../../../../lib/jobs/steps/start-containers.ts'
+import {
+  explainUnmet,
+  READ_CONDITIONS,
+} from '../../../../lib/jobs/trials/home-assistant/conditions.ts'
 import {
   listBackUp,
   listInstall,
@@ -52,10 +56,12 @@ const ZIGBEE = '45df7312_zigbee2mqtt'
 const root = mkdtempSync(join(tmpdir(), 'jarvis-haos-'))
 let supervisor = createSupervisor(Date.now)
 let dropsConnections = false
+let onHang: ((response: ServerResponse) => void) | undefined
 
 const api = createServer(async (request, response) => {
   if (dropsConnections) return request.destroy()
   const body = await text(request)
+  if (onHang) return onHang(response)
   if (/logs/.test(request.url + body)) return response.end('Starting Zigbee2MQTT\n')
   const reply =
     request.url === '/command'
@@ -83,7 +89,8 @@ test.before(async () => {
   const call = HA_CLI
     ? `${HA_CLI} --endpoint ${address} "$@"`
     : `curl -s -d "$*" ${address}/command`
-  write('bin/ha', `#!/bin/sh\nexec ${call}\n`)
+  // Before version 19 of the system, `ha` is a script that waits for its client as a child.
+  write('bin/ha', `#!/bin/sh\n${call}\nexit $?\n`)
   write(
     'bin/docker',
     `#!/bin/sh\ncase $1 in ps) echo '${'a'.repeat(64)}|homeassistant|Up 2 hours|' ;; logs) cat ${root}/log ;; *) echo "$1"; esac\n`,
@@ -99,6 +106,7 @@ test.before(async () => {
 test.before.each(() => {
   supervisor = createSupervisor(Date.now)
   dropsConnections = false
+  onHang = undefined
 })
 test.after(() => {
   api.close()
@@ -117,8 +125,8 @@ const run = (script, ...args) => {
     execFile(
       '/bin/busybox',
       ['sh', '-c', moved, 'sh', ...args],
-      { env: { HOME: root } },
-      (error, stdout) => resolve({ code: error?.code ?? 0, stdout }),
+      { env: { HOME: root }, timeout: 25_000 },
+      (error, stdout) => resolve({ code: error ? error.code : 0, stdout }),
     )
   })
 }
@@ -162,6 +170,35 @@ test('a look has the versions, the mode, the open jobs and the add-ons without a
     (await run(LOOK.replaceAll('/mnt/data', '/mnt/data/none'))).stdout,
     '== supervisor',
   )
+})
+
+test('the watchdog is at work only while it has an attempt running', async () => {
+  const attempt = { name: 'home_assistant_core_start', reference: null, done: false }
+  const name = 'home_assistant_core_restart_after_problem'
+  supervisor.jobs.push({ name, reference: null, done: false, child_jobs: [attempt] })
+  assert.is(findWork(await readState(), 'homeassistant'), 'start')
+  attempt.done = true
+  assert.is(findWork(await readState(), 'homeassistant'), undefined)
+})
+
+test('the limit ends the client of a Supervisor that hangs, and the look goes on', async () => {
+  const ends: Promise<unknown>[] = []
+  onHang = (response) => ends.push(once(response, 'close'))
+  const { code, stdout } = await run(LOOK.replaceAll('KILL 5', 'KILL 1'))
+  const look = parseLook(stdout, 0)
+  assert.equal([code, look.supervisor.isSilent, look.containers.length], [0, true, 1])
+  assert.is((await Promise.all(ends)).length, 1)
+})
+
+test('the conditions are read, and a Supervisor that does not tell them allows nothing', async () => {
+  const explain = async () => explainUnmet((await run(READ_CONDITIONS)).stdout, 'update')
+  assert.is(await explain(), undefined)
+  Object.assign(supervisor, { freeGiB: 1.9, needsUpdate: true })
+  assert.match(await explain(), /less than 2 GiB.*update of the Supervisor/)
+  supervisor.ignoredConditions = ['free_space', 'supervisor_updated']
+  assert.is(await explain(), undefined)
+  supervisor.isSilent = true
+  assert.match(await explain(), 'does not answer')
 })
 
 test('the log tells the recovery mode of a Core without a socket', async () => {
