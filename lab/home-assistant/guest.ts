@@ -124,7 +124,9 @@ const listAnswers = (supervisor: LabSupervisor, paths: string[]): string[] =>
 export const listSupervisorRows = (guest: Guest, { docker }: World): string[] => {
   const { supervisor } = systems.get(guest) ?? {}
   if (!supervisor) return []
-  const rows: object[] = [{ backups_changed: `${supervisor.backups.length}` }]
+  const rows: object[] = [
+    { backups_changed: `${supervisor.backupsMade}-${supervisor.backups.length}` },
+  ]
   if (supervisor.core.state === 'started' && !docker.find('homeassistant')?.conduct)
     rows.push({ has_socket: true }, describeCore(supervisor))
   return rows
@@ -192,10 +194,29 @@ const orderAll = (commands: string[], guest: Guest): { code: number; log: string
   return { code: error ? 1 : 0, log: error }
 }
 
+/** Leaves the newest of Jarvis' backups of each version that stays, and notes those for the report of the run. */
+const keepAddOns = ([, , staying = '', ...words]: string[], guest: Guest): Answer => {
+  const { supervisor } = systems.get(guest)!
+  while (words.length > 0) {
+    const [, , , slug, version] = words.splice(0, 5)
+    runHa(supervisor, `backups new --name Kept_by_Jarvis_${slug}_${version} --app ${slug}`)
+  }
+  const keptVersions: Record<string, number> = {}
+  for (const { slug, name, size, addons } of supervisor.backups.toReversed()) {
+    if (!name.startsWith('Kept_by_Jarvis_')) continue
+    const id = `add-on-${addons[0]?.slug}-${addons[0]?.version}`
+    if (staying.split(' ').includes(id) && !keptVersions[id]) keptVersions[id] = size * 1024
+    else runHa(supervisor, `backups remove ${slug}`)
+  }
+  guest.data = { ...guest.data, keptVersions }
+  return lines('end')
+}
+
 export const supervisorScripts: Record<
   string,
   (args: string[], guest: Guest, place: Place, world: World) => Answer
 > = {
+  'add-ons-start': keepAddOns,
   'supervisor-state': (_, guest, __, world) => lines(...listSupervisorRows(guest, world), 'end'),
   'supervisor-backups': (_, guest) =>
     lines(...listBackupRows(systems.get(guest)!.supervisor), 'end'),

@@ -18,6 +18,8 @@ type Backup = {
   name: string
   date: string
   protected: boolean
+  /** In MiB. */
+  size: number
   /** Its restore fails, and leaves the add-on uninstalled. */
   isImageGone?: boolean
   addons: Installed[]
@@ -29,6 +31,7 @@ export type LabSupervisor = {
   core: Installed
   addons: Installed[]
   backups: Backup[]
+  backupsMade: number
   jobs: Job[]
   /** `at` in ms. */
   integrations: { name: string; version: string; at: number }[]
@@ -84,6 +87,7 @@ export const createSupervisor = (now: () => number): LabSupervisor => ({
     },
   ],
   backups: [],
+  backupsMade: 0,
   jobs: [],
   integrations: [{ name: 'tapo', version: '3.1.0', at: now() - 86_400_000 }],
   badVersions: [],
@@ -153,13 +157,15 @@ const control = (supervisor: LabSupervisor, one: Installed, verb: string, body: 
 const select = (addons: Installed[], body: Fields): Installed[] =>
   addons.filter(({ slug }) => (body.addons as string[] | undefined)?.includes(slug) ?? true)
 
-const backUp = ({ backups, addons, skipsAddOns, now }: LabSupervisor, body: Fields): Reply => {
-  const slug = (0xbac0_0000 + backups.length).toString(16)
+const backUp = (supervisor: LabSupervisor, body: Fields): Reply => {
+  const { backups, addons, skipsAddOns, now } = supervisor
+  const slug = (0xbac0_0000 + supervisor.backupsMade++).toString(16)
   backups.push({
     slug,
     name: String(body.name ?? ''),
     date: new Date(now()).toISOString().replace('Z', '000+00:00'),
     protected: body.password !== undefined,
+    size: 1.5,
     addons: skipsAddOns ? [] : structuredClone(select(addons, body)),
   })
   return succeed({ slug })
@@ -231,6 +237,10 @@ export const answerRequest = (supervisor: LabSupervisor, path: string, body?: Fi
   if (section === 'backups') {
     const backup = backups.find(({ slug }) => slug === subject)
     if (!backup) return fail('Backup does not exist')
+    if (verb === 'remove') {
+      supervisor.backups = backups.filter((one) => one !== backup)
+      return succeed()
+    }
     return body ? restore(supervisor, backup, body) : succeed(backup)
   }
   if (section === 'core' && body) return control(supervisor, core, subject, body)

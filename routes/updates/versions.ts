@@ -89,10 +89,10 @@ const machinesField = () =>
       versions: z.array(
         z.strictObject({
           id: z.string(),
-          kind: z.enum(['program', 'package', 'image']),
+          kind: z.enum(['program', 'package', 'image', 'add-on']),
           name: z.string(),
           version: z.string().nullable(),
-          state: z.enum(['kept', 'waiting', 'no-room', 'failed', 'freed']),
+          state: z.enum(['kept', 'waiting', 'no-room', 'would-stop', 'failed', 'freed']),
           bytes: z.number(),
           isInstalled: z.boolean(),
           canGoBack: z.boolean(),

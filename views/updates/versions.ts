@@ -50,12 +50,15 @@ const STATES: Record<VersionRow['state'], string> = {
   kept: 'Kept',
   waiting: 'Not kept yet',
   'no-room': 'Not kept, because its disk or storage has too little room',
+  'would-stop': 'Not kept, because Home Assistant would stop it for a backup',
   failed: 'Not kept, because its copy has failed or was lost',
   freed: 'Not kept, because its copy was deleted',
 }
 
-const describeState = ({ state, isInstalled, bytes: size }: VersionRow): string =>
-  `${isInstalled ? 'Installed' : 'Replaced'}. ${STATES[state]}${state === 'kept' ? `, ${bytes(size)}` : ''}.`
+const describeState = ({ kind, state, isInstalled, bytes: size }: VersionRow): string =>
+  kind === 'add-on' && state === 'waiting'
+    ? 'Installed. It is kept once its update waits.'
+    : `${isInstalled ? 'Installed' : 'Replaced'}. ${STATES[state]}${state === 'kept' ? `, ${bytes(size)}` : ''}.`
 
 const describeTotal = (m: KeptVersions): string => {
   if (m.isOn) return `Jarvis keeps each version that has worked. The copies take ${bytes(m.bytes)}.`
@@ -89,7 +92,7 @@ const switchForms = ({ isOn, guests, nodes }: KeptVersions): Html => {
   if (!isOn) return consentForm([agree('Keep versions')])
   const hasGaps = [...nodes, ...guests].some(({ versions }) =>
     versions.some(
-      ({ isInstalled, state }) => isInstalled && state !== 'kept' && state !== 'waiting',
+      ({ isInstalled, state }) => isInstalled && !['kept', 'waiting', 'would-stop'].includes(state),
     ),
   )
   return html`${hasGaps ? consentForm([agree('Copy what is missing')]) : ''}<details><summary>Stop keeping versions</summary><p class="note">Going back then needs a backup or a download.</p>${consentForm([decline('Stop and delete all copies')])}</details>`

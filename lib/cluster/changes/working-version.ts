@@ -1,8 +1,8 @@
-/** A version of a program, package or image that Jarvis has seen in a machine. */
+/** A version of a program, package, image or add-on of Home Assistant that Jarvis has seen in a machine. */
 
 export type SoftwareVersion = {
-  kind: 'program' | 'package' | 'image'
-  /** What it is a version of: the main path of a program, or the name of a package or container. */
+  kind: 'program' | 'package' | 'image' | 'add-on'
+  /** What it is a version of: the main path of a program, or the name of a package, container or add-on. */
   subject: string
   /** The id is unique in a machine, and has only letters, digits and `._+~%-`, because it names a folder. */
   id: string
@@ -22,7 +22,7 @@ export type InstalledVersion = SoftwareVersion & {
 /** A version that Jarvis has seen working. Times in ms. */
 export type WorkingVersion = InstalledVersion & {
   /** Only `kept` has a copy. The others say why there is none. */
-  state: 'kept' | 'waiting' | 'no-room' | 'failed' | 'freed'
+  state: 'kept' | 'waiting' | 'no-room' | 'would-stop' | 'failed' | 'freed'
   bytes: number
   /** What `measure` has found. */
   installedBytes?: number | undefined

@@ -1,7 +1,9 @@
 /** Finds the changes whose revert brings a replaced version back. */
 
+import { readTagVersion } from '../../cluster/changes/services/supervised.ts'
 import type { Change } from '../../cluster/changes/types.ts'
 import type { WorkingVersion } from '../../cluster/changes/working-version.ts'
+import { findSlug } from '../../cluster/inside/home-assistant.ts'
 import { toVersionId } from './image/keeper.ts'
 
 /** These are arguments of `change_revert`. */
@@ -12,6 +14,10 @@ const hasReplaced = (change: Change, { kind, id, subject, label }: WorkingVersio
     return (
       kind === 'package' &&
       change.items.some(({ name, before }) => name.split(':')[0] === subject && before === label)
+    )
+  if (change.kind === 'image' && kind === 'add-on')
+    return change.items.some(
+      ({ name, formerTag }) => findSlug(name) === subject && readTagVersion(formerTag) === label,
     )
   if (change.kind === 'image') return change.items.some(({ from }) => toVersionId(from) === id)
   return change.kind === 'version' && change.items[0]?.from === id

@@ -4,6 +4,7 @@ import { isWorking } from '../../cluster/changes/services/surveyor.ts'
 import type { VersionInspection } from '../../cluster/changes/version-store.ts'
 import type { WorkingVersion } from '../../cluster/changes/working-version.ts'
 import type { Inside } from '../../cluster/inside/types.ts'
+import { awaitsUpdate, isSupervisorTaken } from './add-on/versions.ts'
 import { isSameSubject } from './record.ts'
 import { FULL_PERCENT, findDisk, measureLack, TIGHT_PERCENT } from './room.ts'
 
@@ -126,15 +127,23 @@ const planBaseline = (situation: VersionSituation): KeepingPlan['baseline'] => {
 /** Undefined if no run is due. Each run also inspects the copies that stay. */
 export const planKeeping = (situation: VersionSituation): KeepingPlan | undefined => {
   const { versions, inspection, inside, hasConsent, bootedAt, now } = situation
+  if (isSupervisorTaken(inside)) return undefined
   const { at = 0, setAsideBytes = 0 } = inspection ?? {}
   const isStale = at < bootedAt || !isWithin(at, days(1), now)
   const kept = versions.filter(({ state }) => state === 'kept')
   const wanted = isStale ? ['waiting', 'no-room', 'failed'] : ['waiting']
+  const drop = listDropped(kept, situation)
+  // The data in the backup of an add-on ages, so it is renewed.
+  const isOld = ({ id, state }: WorkingVersion): boolean =>
+    isStale && state === 'kept' && !drop.some((one) => one.id === id)
+  const isWanted = (one: WorkingVersion): boolean =>
+    one.kind === 'add-on'
+      ? awaitsUpdate(one, inside) && (wanted.includes(one.state) || isOld(one))
+      : wanted.includes(one.state)
   const keep = versions
-    .filter((one) => hasConsent && wanted.includes(one.state) && isAtWork(one, inside))
+    .filter((one) => hasConsent && isWanted(one) && isAtWork(one, inside))
     .sort((a, b) => ORDER.indexOf(a.kind) - ORDER.indexOf(b.kind))
     .slice(0, MOST_AT_ONCE)
-  const drop = listDropped(kept, situation)
   const dropsSetAside = setAsideBytes > 0 && measureLack(findDisk(inside), TIGHT_PERCENT) > 0
   const mayHaveFiles = kept.length > 0 || setAsideBytes > 0 || inspection?.at === 0
   const isDue = keep.length + drop.length > 0 || dropsSetAside || (isStale && mayHaveFiles)

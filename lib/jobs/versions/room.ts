@@ -1,5 +1,6 @@
 /** How much of a disk and of its pool the copies leave free. Sizes in bytes. */
 import { isBelow } from '../../base/sanitize.ts'
+import { SUPERVISOR_DATA } from '../../cluster/inside/home-assistant.ts'
 import type { Inside } from '../../cluster/inside/types.ts'
 import type { StorageState, Use } from '../../cluster/state/types.ts'
 import { RESERVE } from '../steps/room.ts'
@@ -19,9 +20,11 @@ export const FULL_PERCENT = 3
 export const UPDATE_PERCENT = 150
 export const LEAST_FOR_UPDATE = 512 * MiB
 
-export const findDisk = ({ fileSystems = [] }: Inside): Use | undefined =>
+export const findDisk = ({ fileSystems = [], supervisor }: Inside): Use | undefined =>
   fileSystems
-    .filter(({ mount }) => mount === '/' || isBelow(VERSIONS_IN, mount))
+    .filter(
+      ({ mount }) => mount === '/' || isBelow(supervisor ? SUPERVISOR_DATA : VERSIONS_IN, mount),
+    )
     .sort((a, b) => b.mount.length - a.mount.length)[0]?.bytes
 
 /** Returns what a disk lacks to have this share free, which is negative if it has more. */

@@ -9,6 +9,8 @@ import { followRun, type Piece } from '../../cluster/detach.ts'
 import { hasEnded, type Machine, machineKey, runOn } from '../../cluster/machine.ts'
 import type { StorageState } from '../../cluster/state/types.ts'
 import type { JobSite, Step } from '../steps/types.ts'
+import { KEEP_ADD_ONS } from './add-on/script.ts'
+import { hasAddOns } from './add-on/versions.ts'
 import { TAKE_BASELINE, TAKES_S } from './baseline-script.ts'
 import { KEEPERS } from './keepers.ts'
 import { type KeepingPlan, pickForRoom } from './plan.ts'
@@ -28,7 +30,8 @@ const applyReport = (
   const [word, , kib, size] = rows.find(([, id]) => id === version.id) ?? []
   if (word === 'kept')
     return { ...version, state: word, bytes: toBytes(kib), installedBytes: toBytes(size) }
-  if (word === 'no-room' || word === 'failed') return { ...version, state: word, bytes: 0 }
+  if (word === 'no-room' || word === 'would-stop' || word === 'failed')
+    return { ...version, state: word, bytes: 0 }
   const dropped = plan.drop.find(({ id }) => id === version.id)
   if (dropped) return { ...version, state: dropped.state, bytes: 0 }
   const isLost = version.state === 'kept' && rows.some(([first]) => first === 'inspected')
@@ -91,7 +94,8 @@ export const runKeeping = async (
   const began = clock.monotonic()
   versions.requestInspection(key)
   if (plan.baseline) await renewBaseline(site, guest, plan.baseline, signal)
-  await ask(buildStart(KEEPERS), listArguments(site, guest, plan))
+  const start = hasAddOns(versions.of(key)) ? KEEP_ADD_ONS : buildStart(KEEPERS)
+  await ask(start, listArguments(site, guest, plan))
   if (plan.dropsSetAside)
     versions.saveInspection(key, {
       ...versions.inspectionOf(key),

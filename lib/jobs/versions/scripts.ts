@@ -122,17 +122,10 @@ echo 'done' >&3`
 
 const CONTROL = `dir=${RUN_IN}\n${RUN_CONTROL}`
 
-/**
- * Ends an earlier run, and starts a detached one. `$1`: the room in the pool. `$2`: `drop` deletes all programs and folders that
- * trials have set aside. `$3`: the ids whose copies stay. Then follow the kind, id, number of arguments and arguments of each new copy.
- * `nice` counts only within a cgroup, so the run gets a scope with the least weight.
- */
-export const buildStart = (keepers: Record<string, Pick<VersionKeeper, 'functions'>>): string => {
-  const loaders = Object.entries(keepers).map(
-    ([kind, { functions }]) => `load_${kind}() {\n${functions}\n}`,
-  )
-  return guestScript(
-    'versions-start',
+/** Ends an earlier run, and starts a detached one. `nice` counts only within a cgroup, so the run gets a scope with the least weight. */
+export const defineKeepingRun = (name: string, work: string): string =>
+  guestScript(
+    name,
     `${CONTROL}
 umask 077
 end_run KILL
@@ -142,8 +135,21 @@ for way in 'systemd-run -q --scope -p CPUWeight=1 -p IOWeight=1' 'nice -n 19' 'i
   $way true 2>/dev/null && prefix="$prefix $way"
 done
 start_run "$@" <<'JARVIS_WORK' && echo end
-${[...loaders, COPIES, MAKING, FILTERING, MAIN].join('\n')}
+${work}
 JARVIS_WORK`,
+  )
+
+/**
+ * `$1`: the room in the pool. `$2`: `drop` deletes all programs and folders that trials have set aside. `$3`: the ids
+ * whose copies stay. Then follow the kind, id, number of arguments and arguments of each new copy.
+ */
+export const buildStart = (keepers: Record<string, Pick<VersionKeeper, 'functions'>>): string => {
+  const loaders = Object.entries(keepers).map(
+    ([kind, { functions }]) => `load_${kind}() {\n${functions}\n}`,
+  )
+  return defineKeepingRun(
+    'versions-start',
+    [...loaders, COPIES, MAKING, FILTERING, MAIN].join('\n'),
   )
 }
 

@@ -45,7 +45,7 @@ const listInside = (
   )
   return [
     ...(hasCopies ? [toWay('file-copies')] : []),
-    ...listKept(changes.versions.of(machine), own[0]),
+    ...(own[0].supervised ? [] : listKept(changes.versions.of(machine), own[0])),
     ...listSupervisedWays(own[0]).map(({ is, version, at }) =>
       toWay(`supervisor-${is}`, version, at),
     ),

@@ -11,6 +11,7 @@ import type { WriteOutcome } from '../../cluster/proxmox/types.ts'
 import { findMachine, nameMachine, namePlace } from '../../cluster/state/machines.ts'
 import { holdInside } from '../../jobs/steps/holds.ts'
 import type { JobSite } from '../../jobs/steps/types.ts'
+import { hasAddOns } from '../../jobs/versions/add-on/versions.ts'
 import { type KeepingPlan, listNeeded, planFreeing, planKeeping } from '../../jobs/versions/plan.ts'
 import { measurePoolLack } from '../../jobs/versions/room.ts'
 import { listPools, runKeeping } from '../../jobs/versions/run.ts'
@@ -85,6 +86,7 @@ const prepareRun = (
   const label = nameMachine(guest)
   const { versions } = site.changes
   const { keep = [], drop = [] } = plan ?? {}
+  const place = hasAddOns(versions.of(key)) ? "Home Assistant's local backups" : VERSIONS_IN
   const describe = (hasDeleted = false): string => {
     const kept = versions.of(key).filter(({ state }) => state === 'kept')
     if (kept.length > 0) return `Jarvis keeps ${count(kept.length, 'version')} ${namePlace(guest)}.`
@@ -119,7 +121,7 @@ const prepareRun = (
     plan: {
       before: describe(),
       calls: [
-        `copy ${count(keep.length, 'version')} to ${VERSIONS_IN}, and delete ${drop.length} there`,
+        `copy ${count(keep.length, 'version')} to ${place}, and delete ${drop.length} there`,
         ...(plan?.baseline ? [`${plan.baseline} the baseline in ${BASELINES_IN}`] : []),
       ],
       expected: 'The installed programs and their data stay as they are.',

@@ -11,6 +11,7 @@ import type { Inside } from '../../cluster/inside/types.ts'
 import { machineKey } from '../../cluster/machine.ts'
 import { toMachineArgs } from '../../incidents/repairs/repair.ts'
 import { scheduleRequester } from '../../jobs/schedules/approval.ts'
+import { listAddOns } from '../../jobs/versions/add-on/versions.ts'
 import { KEEPERS } from '../../jobs/versions/keepers.ts'
 import { followVersions } from '../../jobs/versions/record.ts'
 import { findDisk, measureLack, TIGHT_PERCENT } from '../../jobs/versions/room.ts'
@@ -101,10 +102,14 @@ export const createVersionWatch = ({ clusterJobs, tools, log }: Needs): VersionW
     record(site, key, sighting) {
       const isCopy =
         isKeyOf('guest', key) && clusterJobs.copies.has(site, Number(parseKey(key).ref))
-      if (isCopy || hasSupervisor(sighting.inside.containers)) return
+      const { supervisor, containers } = sighting.inside
+      // Home Assistant also runs on other systems, where Jarvis cannot ask its Supervisor.
+      if (isCopy || (!supervisor && hasSupervisor(containers))) return
       const { versions } = clusterJobs.siteOf(site).changes
       const known = versions.of(key)
-      const installed = Object.values(KEEPERS).flatMap((one) => one.list(sighting.survey))
+      const installed = supervisor
+        ? listAddOns(sighting.survey)
+        : Object.values(KEEPERS).flatMap((one) => one.list(sighting.survey))
       versions.save(key, followVersions(known, installed, sighting))
       // Going back has set the newer program aside, which is to be counted even without consent.
       const former = known.filter(({ kind, replacedAt }) => kind === 'program' && replacedAt)
@@ -116,7 +121,9 @@ export const createVersionWatch = ({ clusterJobs, tools, log }: Needs): VersionW
     followLook(object, inside) {
       if (isWithin(failedAt.get(object) ?? 0, RETRY_MS, clock.now())) return
       const isResting = isWithin(restsSince.get(object) ?? 0, REST_MS, clock.now())
-      if (!isResting || measureLack(findDisk(inside), TIGHT_PERCENT) > 0) wake(object)
+      // Only a look tells of an add-on's update, and its owner may install that soon.
+      if (!isResting || inside.supervisor || measureLack(findDisk(inside), TIGHT_PERCENT) > 0)
+        wake(object)
     },
     followPoll(id) {
       const site = clusterJobs.siteOf(id)

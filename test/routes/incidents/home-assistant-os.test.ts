@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import * as assert from 'uvu/assert'
 import { CONFIGURATION, installHomeAssistant, runHa } from '../../../lab/home-assistant/guest.ts'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
+import { paths } from '../../../lib/base/urls.ts'
 import { openChecked } from '../../support/checked-stage.ts'
 import { approveIn } from '../../support/people-on-stage.ts'
 import { approveCall, runJob } from '../../support/run-job.ts'
@@ -12,12 +13,13 @@ const { test, open } = stageSuite('Home Assistant OS', { hasFiles: true })
 
 const ZIGBEE = '45df7312_zigbee2mqtt'
 
-const openSystem = async (prefix = 'app') => {
+const openSystem = async ({ prefix = 'app', keepsVersions = false } = {}) => {
   let supervisor = {}
   const prepare = (world) => {
     supervisor = installHomeAssistant(world, prefix)
   }
   const { stage, add, alice, until, alerts } = await openChecked(open, [], { prepare, marks: true })
+  stage.clusterJobs.versionConsent.save(keepsVersions)
   await add('Home Assistant', 103, 8123)
   await add('Zigbee2MQTT', 103, 8485)
   await stage.pass(minutes(6))
@@ -75,7 +77,7 @@ const openSystem = async (prefix = 'app') => {
 }
 
 test('Core and the add-ons are the applications, also while an add-on is stopped or renamed', async () => {
-  const { stage, supervisor, call, alice } = await openSystem('addon')
+  const { stage, supervisor, call, alice } = await openSystem({ prefix: 'addon' })
   const list = () => stage.applications.list().filter(({ machine }) => machine === 'guest/103')
   const before = list()
   assert.equal(
@@ -164,6 +166,26 @@ test('an add-on comes back from its backup, and the confirmation names the loss'
     supervisor.addons.map(({ data }) => data),
     ['newer', '12 devices'],
   )
+})
+
+test('an add-on whose update waits is kept, so it comes back although its owner encrypts backups', async () => {
+  const { stage, supervisor, alice, update, press, awaitEnd, until } = await openSystem({
+    keepsVersions: true,
+  })
+  const list = () => supervisor.backups.map(({ name }) => name)
+  assert.equal(list(), [`Kept_by_Jarvis_${ZIGBEE}_2.6.3-1`])
+  assert.is(stage.db.all("select 1 from actions where target = 'backup/versions/103'").length, 1)
+  runHa(supervisor, `backups new --name Automatic --password key --app ${ZIGBEE}`)
+  await update(`addons update ${ZIGBEE}`, ['2.7.0-1'])
+  assert.match(await alice.read(paths.keptVersions()), 'Go back to 2.6.3-1')
+  await press('Go back to 2.6.3-1')
+  await awaitEnd()
+  assert.is(supervisor.addons[1].version, '2.6.3-1')
+  supervisor.addons[0].latest = '6.6.0'
+  await until(() => list().includes('Kept_by_Jarvis_core_mosquitto_6.5.2'), minutes(7))
+  await alice.post(paths.versions(), { keep: 'no' })
+  await until(() => list().length === 2)
+  assert.match(list().join(), /^Automatic,Before_Jarvis_job_\d+$/)
 })
 
 test('without a usable backup, an add-on gets no such button, and the tool says why', async () => {

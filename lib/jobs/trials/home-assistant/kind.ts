@@ -24,7 +24,7 @@ import {
 import { versionsKind } from '../versions/kind.ts'
 import type { Versions } from '../versions/plan.ts'
 import { explainUnmet, READ_CONDITIONS } from './conditions.ts'
-import { READ_BACKUPS } from './scripts.ts'
+import { listBackUp, READ_BACKUPS } from './scripts.ts'
 import { awaitTurn, isSupervised, order, readSupervisor, SILENT } from './supervisor.ts'
 
 /** `from` is the installed version. `backup` is the slug of the backup that has the add-on in the version `to`. */
@@ -47,10 +47,6 @@ const readBackups = async (place: TrialPlace, slug: string): Promise<AddOnBackup
 }
 
 const nameBackup = ({ step }: TrialRun): string => `Before_Jarvis_job_${step.job}`
-
-export const listBackUp = (slug: string, name: string): string[] => [
-  `backups new --name ${name} --location=.local --app ${slug}`,
-]
 
 /** Without `--app`, the Supervisor would restore everything. */
 export const listRestore = (slug: string, backup: string): string[] => [

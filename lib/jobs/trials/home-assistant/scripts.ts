@@ -30,6 +30,10 @@ echo end`,
 
 export const READ_LOG = guestScript('supervisor-log', 'exec ha "$@"')
 
+export const listBackUp = (slug: string, name: string): string[] => [
+  `backups new --name ${name} --location=.local --app ${slug}`,
+]
+
 export const CHECK_CONFIGURATION = 'core check'
 const BAD_CONFIGURATION =
   'The configuration has not passed "ha core check", so Jarvis has not restarted Home Assistant.'
@@ -40,7 +44,7 @@ const NO_ANSWER = 'The Supervisor has not answered.'
  * with `finally` runs in any case, and the judge sees whether it has worked. The errors of a check or of an add-on's
  * options quote files, so those quotes stay in the guest.
  */
-const ORDER_ALL = `set -f
+export const ORDER_ALL = `set -f
 order() {
   answer=$(ha $1 --raw-json </dev/null 2>/dev/null)
   case $(printf %s "$answer" | jq -r .result 2>/dev/null):$1 in

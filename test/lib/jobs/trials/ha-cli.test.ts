@@ -31,12 +31,9 @@ import {
   explainUnmet,
   READ_CONDITIONS,
 } from '../../../../lib/jobs/trials/home-assistant/conditions.ts'
+import { listInstall, listRestore } from '../../../../lib/jobs/trials/home-assistant/kind.ts'
 import {
   listBackUp,
-  listInstall,
-  listRestore,
-} from '../../../../lib/jobs/trials/home-assistant/kind.ts'
-import {
   ORDER,
   ORDER_DETACHED,
   READ_BACKUPS,
@@ -45,6 +42,8 @@ import {
   SWITCH_SUPERVISED,
 } from '../../../../lib/jobs/trials/home-assistant/scripts.ts'
 import { listCommands } from '../../../../lib/jobs/trials/home-assistant/supervisor.ts'
+import { KEEP_ADD_ONS } from '../../../../lib/jobs/versions/add-on/script.ts'
+import { REPORT, RUN_IN } from '../../../../lib/jobs/versions/scripts.ts'
 import { missing, suiteNeeding } from '../../../support/requirements.ts'
 
 const test = suiteNeeding(
@@ -119,6 +118,8 @@ const run = (script, ...args) => {
     .replace(/ PATH=\S+/g, ` PATH=${root}/bin`)
     .replaceAll('/mnt/data', `${root}/data`)
     .replaceAll('/run/supervisor', root)
+    .replaceAll(RUN_IN, `${root}/run`)
+    .replaceAll('df -Pk .', `cat ${root}/df`)
     .replace('9</proc/1', `9<${root}`)
     .replace(HAS_DOCKERD, 'has_dockerd() { :; }')
   return new Promise((resolve) => {
@@ -264,6 +265,58 @@ test('one add-on comes back from a backup of several', async () => {
     ['9', '2.6.3-1'],
   )
   assert.is((await list()).find(({ name }) => name === 'Own').version, '9')
+})
+
+const KEPT = `add-on-${ZIGBEE}-2.6.3-1`
+const GiB = 2 ** 20
+
+/** Returns the first row of the report, which is the one that counts. Sizes in KiB. */
+const keep = async ({
+  staying = KEPT,
+  mode = 'hot',
+  free = 20 * GiB,
+  pool = 20 * GiB,
+  isNew = true,
+} = {}) => {
+  write('df', `\n- ${32 * GiB} - ${free}\n`)
+  write('data/supervisor/apps.json', JSON.stringify({ system: { [ZIGBEE]: { backup: mode } } }))
+  write(`data/supervisor/apps/data/${ZIGBEE}/devices`, 'x'.repeat(2 ** 17))
+  const copy = isNew ? ['add-on', KEPT, '2', ZIGBEE, '2.6.3-1'] : []
+  await run(KEEP_ADD_ONS, `${pool}`, 'leave', staying, ...copy)
+  while (true) {
+    const [first] = (await run(REPORT, 'read')).stdout.split('\n')
+    if (first !== 'running') return first
+  }
+}
+const listBackups = () => supervisor.backups.map(({ name, addons }) => `${name} ${addons[0].data}`)
+
+test('the backup of an add-on is renewed and deleted, and no other backup is touched', async () => {
+  runHa(supervisor, `backups new --name Mine --app ${ZIGBEE}`)
+  runHa(supervisor, 'backups new --name Kept_by_Jarvis_and_me')
+  const others = listBackups()
+  assert.is(await keep(), `kept ${KEPT} 1536`)
+  supervisor.addons[1].data = '13 devices'
+  await keep()
+  const renewed = [...others, `Kept_by_Jarvis_${ZIGBEE}_2.6.3-1 13 devices`]
+  assert.equal(listBackups(), renewed)
+  supervisor.skipsAddOns = true
+  assert.equal([await keep(), listBackups()], [`kept ${KEPT} 1536`, renewed])
+  supervisor.isSilent = true
+  assert.equal([await keep({ staying: '' }), listBackups()], ['end', renewed])
+  supervisor.isSilent = false
+  assert.equal([await keep({ staying: '', isNew: false }), listBackups()], ['inspected', others])
+})
+
+test('an add-on is not backed up without room or if that would stop it, and a later version does not pass for it', async () => {
+  for (const [why, machine] of [
+    ['would-stop', { mode: 'cold' }],
+    ['failed', { mode: null }],
+    ['no-room', { free: 5 * GiB }],
+    ['no-room', { pool: 100 }],
+  ])
+    assert.equal([await keep(machine), supervisor.orders], [`${why} ${KEPT}`, []])
+  supervisor.addons[1].version = '2.7.0-1'
+  assert.equal([await keep(), supervisor.backups], [`failed ${KEPT}`, []])
 })
 
 test('a survey has the custom integrations, also a broken one, and knows an encrypted backup', async () => {

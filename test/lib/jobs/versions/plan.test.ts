@@ -67,6 +67,32 @@ test('a new version has worked only after a proved start that follows its instal
   )
 })
 
+test('an add-on is backed up daily while its update waits, and never beside other work', () => {
+  const addOn = (state) => [version('1', { kind: 'add-on', subject: 'mqtt', label: '1', state })]
+  const during = (update, more = {}) => ({
+    ...look(),
+    supervisor: { applications: [{ slug: 'mqtt', version: '1', update }], work: [], ...more },
+  })
+  const inspection = { at: NOW - days(2), setAsideBytes: 0 }
+  assert.equal(
+    [
+      plan(addOn('waiting'), { inside: during(undefined) }),
+      plan(addOn('waiting'), { inside: during('2') }),
+      plan(addOn('waiting'), { inside: during('2', { work: [{ is: 'restore' }] }) }),
+      plan(addOn('kept'), { inside: during('2') }),
+      plan(addOn('kept'), { inside: during('2'), inspection }),
+      plan(addOn('would-stop'), { inside: during('2'), inspection }),
+    ],
+    [undefined, ['keep 1'], undefined, undefined, ['keep 1'], undefined],
+  )
+  const fileSystems = [
+    { mount: '/var', bytes: { used: 0, total: GB } },
+    { mount: '/mnt/data', bytes: { used: 9.5 * GB, total: 10 * GB } },
+  ]
+  const inside = { ...during('2'), fileSystems }
+  assert.equal(plan(addOn('kept'), { inside, inspection }), ['no-room 1'])
+})
+
 test('a baseline follows a proved start or a day, needs the consent, and goes with it', () => {
   const decide = (ageMs, more = {}) =>
     planKeeping({
