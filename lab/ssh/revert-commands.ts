@@ -113,6 +113,9 @@ export const revertScripts: Record<
   'revert-restart'(words, place, world) {
     for (const unit of findUnits(words, place)) restartUnit(unit, world.now())
     for (const one of findContainers(words, place, world)) world.docker.restart(one)
+    if (place.guest?.vmid === DOCKER_IN && words.includes('unit:docker.service'))
+      for (const one of world.docker.containers.filter(({ state }) => state.running))
+        world.docker.restart(one)
     for (const { name } of findOwn(words, place, world))
       insideOf(place.guest!).stoppedContainers?.delete(name)
     return lines('end')

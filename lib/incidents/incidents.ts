@@ -232,6 +232,11 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     hasOwnRunbook: (problem: Problem) => hasOwnRunbook(problemIn(watch.id, problem, false)),
     isOwnRepair: (machine, change) => jobs?.isOwnRepair(keyIn(watch.id, machine), change) === true,
     repairsOf: (id) => listRepairs(active().get(idIn(watch, id))),
+    relapsesSince({ id, outage }) {
+      const open = active().get(idIn(watch, id))
+      if (open) return open.times > 1 ? open.openedAt : undefined
+      return store.findReturning({ id: idIn(watch, id), outage }, clock.now())?.openedAt
+    },
     timeZone: options.timeZone,
     own: watch === watches[0] ? ownFailures() : [],
     ...readingsOf(watch),

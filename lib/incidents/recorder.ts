@@ -3,7 +3,7 @@
  * example on a full disk, is stored the next time; pages show it meanwhile.
  */
 
-import { type Clock, isWithin, minutes } from '../base/clock.ts'
+import { type Clock, isWithin } from '../base/clock.ts'
 import type { Db } from '../base/db/db.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
@@ -66,9 +66,6 @@ type Options = {
   isBack(incident: Incident): boolean
   explainMootEnd(incident: Incident): string | undefined
 }
-
-/** A problem that returns within this time is the same incident. */
-const RETURN_MS = minutes(30)
 
 const STATE_AFTER: Partial<Record<ActionProgress, 'acting' | 'open'>> = {
   running: 'acting',
@@ -230,7 +227,7 @@ export const createRecorder = (options: Options): Recorder => {
       if (kindInfo(entry.problem.kind).isSeenLate) beginnings.set(id, entry.problem.since)
       const incident = active.get(id)
       if (!incident) {
-        changes.opened.push(store.open(entry, now, now - RETURN_MS))
+        changes.opened.push(store.open(entry, now))
         continue
       }
       if (entry.phase === 'present') unseen.delete(incident.id)

@@ -1,10 +1,11 @@
 /** The tables of incidents and of what happened during them. */
 
+import { minutes } from '../base/clock.ts'
 import type { Db } from '../base/db/db.ts'
 import type { EndCause, IncidentEnd, LoggedAction } from '../base/sentences/facts.ts'
 import { endedByOf } from '../base/sentences/incidents.ts'
 import type { ProblemWords } from '../base/sentences/problem.ts'
-import type { Outage } from './diagnosis/record.ts'
+import type { Outage, WithOutage } from './diagnosis/record.ts'
 import { findFault, followsNewChange, isNewFault } from './diagnosis/same-fault.ts'
 import { detailOf, type Problem } from './problems/problems.ts'
 import { kindInfo, type ProblemKind } from './problems/registry.ts'
@@ -95,6 +96,9 @@ const entryOf = ({ id, at, what, text, who, facts }: LogRow): IncidentLogEntry =
   return entry
 }
 
+/** A problem that returns within this time is the same incident. */
+const RETURN_MS = minutes(30)
+
 /** How far back the timelines are searched for the start of a job, in rows. */
 const RECENT_ENTRIES = 2000
 
@@ -145,6 +149,17 @@ export const createIncidentStore = (db: Db) => {
         JSON.stringify(entry.action ?? entry.cause),
       ],
     )
+  /** Finds the incident of the same problem and cause that has only just ended. */
+  const findReturning = (problem: WithOutage & { id: string }, now: number): Incident | undefined =>
+    db
+      .all<Row>(
+        `select ${COLUMNS} from incidents where problem = ? and ended_at >= ? order by ended_at desc`,
+        [problem.id, now - RETURN_MS],
+      )
+      .map(incidentOf)
+      .find(
+        (one) => !isNewFault(findFault(one), findFault(problem)) && !followsNewChange(one, problem),
+      )
 
   return {
     find,
@@ -191,22 +206,10 @@ export const createIncidentStore = (db: Db) => {
           [incident],
         )
         .map(entryOf),
-    /** Opens an incident, or the last one of the same problem and cause if it ended after `recent` (ms). */
-    open(
-      { problem, since }: Pick<Tracked, 'problem' | 'since'>,
-      now: number,
-      recent: number,
-    ): Incident {
-      const last = db
-        .all<Row>(
-          `select ${COLUMNS} from incidents where problem = ? and ended_at >= ? order by ended_at desc`,
-          [problem.id, recent],
-        )
-        .map(incidentOf)
-        .find(
-          (one) =>
-            !isNewFault(findFault(one), findFault(problem)) && !followsNewChange(one, problem),
-        )
+    findReturning,
+    /** Opens an incident, or the one that returns. */
+    open({ problem, since }: Pick<Tracked, 'problem' | 'since'>, now: number): Incident {
+      const last = findReturning(problem, now)
       const id = last ? reopen(db, last.id, problem, since) : insert(db, problem, since, now)
       log(id, {
         at: now,

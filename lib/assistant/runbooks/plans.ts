@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Clock } from '../../base/clock.ts'
 import type { RepairChoice } from '../../base/requester.ts'
 import { keyIn, refIn, type SiteId, siteOfKey } from '../../base/sites.ts'
+import type { Application } from '../../cluster/applications/types.ts'
 import type { Survey } from '../../cluster/changes/services/types.ts'
 import type { ClusterSnapshot } from '../../cluster/state/types.ts'
 import type { Presence } from '../../incidents/diagnosis/presence/presence.ts'
@@ -40,6 +41,7 @@ export type RunbookPlanOptions = {
   /** By the ref of the node. */
   macOf?: RunbookScene['macOf']
   surveyOf?(object: string): Survey | undefined
+  applicationsOf?(object: string): readonly Application[] | undefined
   /** Undefined unless the object is a guest. `incident`: undefined while it is being opened. */
   guestFacts?(object: string, incident: Incident | undefined): GuestFacts | undefined
   own: OwnRunbooks
@@ -79,6 +81,7 @@ export const createPlanner = (
       problemsOf,
       macOf: (node: string) => options.macOf?.(refIn(site, node)),
       survey: options.surveyOf?.(problem.object),
+      applications: options.applicationsOf?.(problem.object),
       guest: options.guestFacts?.(problem.object, incident),
       answerDueAt(steps) {
         const inSite = steps.map((step) => stepIn(site, step))

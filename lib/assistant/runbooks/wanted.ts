@@ -15,6 +15,7 @@ export type WantedHealth = { ref: Machine; before: Health; cure: Goal; holdsMs: 
 
 /** The jobs of these tools ask the judge themselves. */
 const JUDGED_TOOLS = [
+  'application_restart',
   'change_revert',
   'guest_update_revert',
   'guest_file_edit',
@@ -47,7 +48,13 @@ export const planWanted = (
   const services = servers.filter(({ name }) =>
     outage.diagnoses.some(({ service }) => service?.name === name),
   )
-  const cure = planGoal(site, ref, { services, failing: outage.checks, wasDown: true })
+  const onlyRestarts = runbook.does === 'service' || runbook.does === 'reboot'
+  const cure = planGoal(site, ref, {
+    services,
+    failing: outage.checks,
+    wasDown: true,
+    onlyRestarts,
+  })
   if (services.length + cure.checks.length === 0) return undefined
   const listRunning = (kind: ServiceOwner['kind']): string[] =>
     servers.filter((one) => one.kind === kind && runsIn(inside!, one)).map(({ name }) => name)

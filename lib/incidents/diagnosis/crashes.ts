@@ -15,7 +15,7 @@ export const keepsRestarting = (evidence: OutageEvidence): boolean => {
   const workedAt = Math.max(state.passedAt ?? state.since, examination?.workedAt ?? 0)
   const crashes = listCrashes(evidence).filter(({ at }) => at > workedAt)
   // The tries of Jarvis are in the journal too, so one restart must have been seen that was none.
-  const restarts = examination?.restarts ?? 0
+  const restarts = (examination?.restarts ?? 0) - (examination?.askedRestarts ?? 0)
   return restarts >= REPEATED_FROM || (restarts > 0 && crashes.length >= REPEATED_FROM)
 }
 

@@ -36,6 +36,7 @@ import type { OutageScene } from './scene.ts'
 import { listSuspectsAround } from './suspects/around.ts'
 import { listInsideSuspects } from './suspects/inside.ts'
 import { rankSuspects } from './suspects/rank.ts'
+import { listRelapseSuspects } from './suspects/relapses.ts'
 import type { FailingProblem } from './suspects/types.ts'
 import { listUpdateSuspects } from './suspects/updates.ts'
 import { diagnoseUnchecked, restrainUnchecked } from './unchecked.ts'
@@ -113,8 +114,10 @@ export const recordUnchecked = (
 /** Suspects: all changes that may have caused a failure, the likeliest first. */
 export const findSuspects = (problem: FailingProblem, scene: OutageScene): Suspect[] => {
   const inside = listInsideSuspects(problem, scene)
-  const around = inside.some(isStrong) ? [] : listSuspectsAround(problem, scene)
-  return rankSuspects([...inside, ...around, ...listUpdateSuspects(problem, scene)])
+  const others = inside.some(isStrong)
+    ? []
+    : [...listRelapseSuspects(problem, scene), ...listSuspectsAround(problem, scene)]
+  return rankSuspects([...inside, ...others, ...listUpdateSuspects(problem, scene)])
 }
 
 /** The diagnosis that allows most comes first, and of two alike the newer. */

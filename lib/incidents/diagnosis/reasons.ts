@@ -671,7 +671,7 @@ const meanings = {
   'same-error': {
     cause: 'unknown',
     blame: 'unready',
-    says: '{service} answers with the same error as before its restart',
+    says: '{service} fails as it did before its restart',
     past: '{it} did not answer properly',
     advice: 'It may need more time. If it stays down, its incident will offer the next step.',
     step: WAIT_THEN_RESTART,
@@ -679,7 +679,7 @@ const meanings = {
   'error-persists': stuck(
     'unknown',
     'unready',
-    '{service} still answers with the same error as before its restart',
+    '{service} still fails as it did before its restart',
     '{it} did not answer properly',
   ),
   'fails-inside': stuck(

@@ -84,7 +84,8 @@ export type Restraint =
 
 /**
  * A change that may have caused an outage. `named`: the error names it. `first-start`: the service has failed when it
- * first loaded the change. `needed`: it belongs to something that the service needs. `nearby`: it only came shortly before.
+ * first loaded the change. `relapse`: it is the last one before the service began to fail again and again.
+ * `needed`: it belongs to something that the service needs. `nearby`: it only came shortly before.
  */
 export type Suspect = {
   /** The key of the guest or node that was changed, without its site. */
@@ -93,7 +94,7 @@ export type Suspect = {
   changes: readonly number[]
   /** Of a run of the package manager, the packages that are meant. */
   packages?: readonly string[] | undefined
-  evidence: 'named' | 'first-start' | 'needed' | 'nearby'
+  evidence: 'named' | 'first-start' | 'relapse' | 'needed' | 'nearby'
   /** Of `first-start`: the start or reload with which the service has failed. */
   failedLoadAt?: number | undefined
   /**
@@ -185,6 +186,8 @@ export type Outage = {
   hasDiskFault?: boolean | undefined
   /** The running state of its machine has left the baseline since the last boot, so a reboot may bring it back. */
   hasDrifted?: boolean | undefined
+  /** Docker has made what differs, and makes it again when it starts. */
+  isOfDocker?: boolean | undefined
   /** These new lines of that state block the traffic of the service. */
   blockedBy?: readonly string[] | undefined
   /** It answers too late while its node is short of disk speed, CPU or memory. */

@@ -19,7 +19,7 @@ import {
   streakOf,
 } from './evidence/samples.ts'
 import { examinedIn, isSameService, isSurelyBefore, stalledIn } from './evidence/target.ts'
-import type { CheckSample, FoundCause, OutageEvidence } from './evidence/types.ts'
+import type { CheckSample, FoundCause, InsideAnswer, OutageEvidence } from './evidence/types.ts'
 import {
   diagnoseLostNetwork,
   diagnoseUnmetNeed,
@@ -193,20 +193,24 @@ const diagnoseWaiting = (
   return stalled && isWaiting ? { reason: 'waits-for', detail: nameOf(stalled.name) } : undefined
 }
 
-/** True if the service answers with the error that it had before its restart, and a start does not explain that. */
+/** No start and no other server explains such an answer. */
+const isOwnError = (answer: InsideAnswer | undefined): boolean =>
+  answer?.is === 'error' && ![...TRY_LATER, ...BAD_GATEWAY].includes(answer.status)
+
+/** True if the service fails as it did before its restart, and a start does not explain that. */
 const repeatsError = (
   { examination, state, inside }: OutageEvidence,
   samples: readonly CheckSample[],
 ): boolean => {
   const { answer } = samples.at(-1) ?? {}
-  const { answer: former, service, at = 0 } = examination?.beforeRestart ?? {}
-  if (answer?.is !== 'error' || former?.is !== 'error' || answer.status !== former.status)
-    return false
-  if (BAD_GATEWAY.includes(answer.status)) return false
-  if (!TRY_LATER.includes(answer.status)) return true
-  // The restart may have interrupted a slow start or a migration, which now begins again.
+  const { answer: former } = examination?.beforeRestart ?? {}
+  if (!answer || answer.is !== former?.is || answer.status !== former.status) return false
+  if (answer.is === 'slow' || BAD_GATEWAY.includes(answer.status)) return false
+  if (isOwnError(answer)) return true
+  // A start looks the same, and the restart may have interrupted a slow one, which now begins again.
+  const { service, at = 0 } = examination?.firstRun ?? {}
   const hadWorked = isSurelyBefore(service?.startedAt ?? at, state.passedAt ?? 0, inside)
-  return hadWorked && !isAtWork(samples)
+  return hadWorked && Boolean(service?.processes?.count) && !isAtWork(samples)
 }
 
 /** Explains a service that has not worked since its start. Returns undefined for any other service. */
@@ -231,16 +235,14 @@ const diagnoseUnready = (
   if (startedAt === undefined || isSurelyBefore(startedAt, workedAt, inside)) return undefined
   if (keepsRestarting(evidence)) return { reason: 'crash-loop' }
   const idleMs = now - Math.max(startedAt, examination?.progressAt ?? 0)
+  const isItsOwnError = isOwnError(answer)
   if (repeatsError(evidence, samples)) {
-    if (idleMs < IDLE_START_MS && now - startedAt < STARTS_WITHIN_MS)
-      return { reason: 'same-error' }
-    // Neither work nor a request to try later proves a fault, so they roll no update back.
-    if (idleMs < IDLE_START_MS || TRY_LATER.includes(answer?.status))
-      return { reason: 'error-persists' }
+    const graceMs = isItsOwnError ? WAITS_AFTER_MS : HANGS_AFTER_MS
+    if (idleMs < graceMs && now - startedAt < STARTS_WITHIN_MS) return { reason: 'same-error' }
+    // Neither work nor an answer that a start could give proves a fault, so they roll no update back.
+    if (idleMs < IDLE_START_MS || !isItsOwnError) return { reason: 'error-persists' }
   }
   if (isMakingProgress(samples)) return { reason: 'migrating' }
-  const isItsOwnError =
-    answer?.is === 'error' && ![...TRY_LATER, ...BAD_GATEWAY].includes(answer.status)
   if (idleMs < IDLE_START_MS) {
     if (isAtWork(samples) || TRY_LATER.includes(answer?.status)) return { reason: 'starting' }
     // An error that is back after a restart within this outage is no sign of a start.

@@ -17,6 +17,7 @@ import type { GuestEnd, RecentUpdate, RestartPolicy } from '../../cluster/state/
 import type { ClusterSnapshot, Use } from '../../cluster/state/types.ts'
 import type { Examination } from './evidence/types.ts'
 import type { WithOutage } from './record.ts'
+import type { FailingProblem } from './suspects/types.ts'
 
 export type OutageScene = {
   snapshot: ClusterSnapshot
@@ -28,6 +29,8 @@ export type OutageScene = {
   sinceOf?: ((problem: string) => number | undefined) | undefined
   /** When Jarvis first saw the problem with this id (ms), also if it does not count yet. */
   seenAtOf?: ((problem: string) => number | undefined) | undefined
+  /** When a problem that has come back first opened its incident (ms). */
+  relapsesSince?(problem: FailingProblem): number | undefined
   /** The open incidents of this kind on the object, as the last look or, after a restart, the database has them. */
   openOn?(kind: string, object: string): (WithOutage & { id: string; evidence: Evidence[] })[]
   /** The last look into a guest. */

@@ -19,13 +19,15 @@ import {
 } from '../diagnosis/record.ts'
 
 /**
- * `service` starts or restarts a unit or container, and `need` one that it uses. `revert` takes one suspect back,
- * and `rollback` a whole guest that no change speaks against. `search` looks for a backup that works. `choice` is any
- * step that only a person may choose, and `routine` any other repair.
+ * `service` starts or restarts a unit or container, and `need` one that it uses. `application` and `docker` restart
+ * what encloses it. `revert` takes one suspect back, and `rollback` a whole guest that no change speaks against.
+ * `search` looks for a backup that works. `choice` is any step that only a person may choose, and `routine` any other repair.
  */
 export type StepKind =
   | 'service'
   | 'need'
+  | 'application'
+  | 'docker'
   | 'revert'
   | 'rollback'
   | 'resume'
@@ -202,6 +204,9 @@ const decideByEvidence = (step: StepKind, facts: DecisionFacts): OutageDecision 
       return outage ? decideService(outage, facts) : NEVER
     case 'need':
       return decideNeed(facts)
+    case 'application':
+    case 'docker':
+      return decideRung(step, facts)
     case 'revert':
       return facts.suspect ? decideRevert(facts.suspect, facts) : NEVER
     case 'rollback':
@@ -246,6 +251,7 @@ const decideRevert = (suspect: Suspect, facts: DecisionFacts): OutageDecision =>
   if (suspect.settings && flaw?.kind === 'damaged-data') return OTHER_CAUSE
   if (suspect.update && cause === 'starting') return NEVER
   if (isStrong(suspect) || suspect === findQuestioned(facts)) return offer
+  if (suspect.evidence === 'relapse' && flaw?.kind !== 'damaged-data') return offer
   if (suspect.update) return hasRestartFailed(facts) ? offer : RESTART_FIRST
   if (flaw) return suspect.settings || flaw.kind === 'damaged-data' ? OTHER_CAUSE : offer
   if (suspect.settings) return hasRestartFailed(facts) ? offer : RESTART_FIRST
@@ -365,6 +371,20 @@ const putOffForNeeds = (own: Time, diagnosis: Diagnosis, signs: FailureSigns): T
     { at: diagnosis.suspectedNeed ? lastGuess : 0, code: 'need-is-down' },
     { at: neighbourAt, code: 'need-makes-progress' },
   ])
+}
+
+/** These restarts are the milder forms of a reboot, so the same evidence speaks for them. */
+const decideRung = (step: 'application' | 'docker', facts: DecisionFacts): OutageDecision => {
+  const { outage } = facts
+  const reboot = decideStep('reboot', facts)
+  // A click in front of it would hold up the reboot that the owner has allowed.
+  if (!outage || reboot.when !== 'click' || reboot.isDiscouraged) return NEVER
+  const [first] = outage.diagnoses
+  if (!first?.service || isUnseen(outage) || meaningOf(first.reason).guestStep) return NEVER
+  if (step === 'docker' && first.service.kind !== 'container') return NEVER
+  if (outage.hasDrifted)
+    return step === 'docker' && outage.isOfDocker ? click('owners-choice') : NEVER
+  return click('owners-choice')
 }
 
 const decideReboot = (facts: DecisionFacts): OutageDecision => {

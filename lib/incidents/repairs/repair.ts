@@ -5,6 +5,7 @@ import { parseKey } from '../../base/keys.ts'
 import { parseRef } from '../../base/sites.ts'
 import type { ToolName } from '../../base/tools/generated.ts'
 import { paths } from '../../base/urls.ts'
+import type { Application } from '../../cluster/applications/types.ts'
 import type { Survey } from '../../cluster/changes/services/types.ts'
 import type { PastSnapshot } from '../../cluster/changes/types.ts'
 import type { ClusterSnapshot } from '../../cluster/state/types.ts'
@@ -64,6 +65,7 @@ export type RepairScene<Problem = Found> = {
   guest?: GuestFacts | undefined
   /** That of the guest or node of the problem. */
   survey?: Survey | undefined
+  applications?: readonly Application[] | undefined
   /** The address that wakes a node: configured or learnt. */
   macOf?: ((node: string) => string | undefined) | undefined
 }

@@ -14,6 +14,7 @@ import {
   rollBackSnapshot,
   rollBackUpdate,
 } from './guest.ts'
+import { restartApplication, restartDocker } from './ladder.ts'
 import { bootFormerKernel, revertNodeChange } from './node.ts'
 import { clearOldLock } from './old-lock.ts'
 import type { Repair } from './repair.ts'
@@ -48,6 +49,8 @@ const STEPS: readonly [Repair, readonly Failed[]][] = [
   [revertChange, ALL],
   [raiseMemory, ['check']],
   [revertImages, ALL],
+  [restartApplication, ['check']],
+  [restartDocker, ['check']],
   [rebootGuest, ['check']],
   [forceRestart, ['check']],
   [bootFormerKernel, ALL],

@@ -5,6 +5,7 @@ import { list } from '../../base/format.ts'
 import { isKeyOf } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { isServiceOutage } from '../../base/sentences/problem.ts'
+import { findByService } from '../../cluster/applications/find.ts'
 import type { ServiceOwner } from '../../cluster/inside/types.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
 import { mayEndWithBoot, meaningOfFlaw } from '../diagnosis/errors/flaws.ts'
@@ -149,9 +150,14 @@ export const restartNeed: Repair = {
   when: 'A service waits for another service, in any guest, or its own restart has not helped. The other service is not proved to hang, so this waits for a click.',
   tools: ['guest_unit_restart', 'guest_docker_restart'],
   does: 'need',
-  steps(problem) {
-    const [{ doubtfulNeed } = {}] = listDiagnoses(problem)
-    return doubtfulNeed && [planRestart(doubtfulNeed.service, doubtfulNeed.machine)]
+  steps(problem, { applications }) {
+    const [{ doubtfulNeed, cause, service } = {}] = listDiagnoses(problem)
+    if (!doubtfulNeed) return undefined
+    const own = doubtfulNeed.machine === problem.object && findByService(applications, service)
+    // The restart of the whole application covers each guess about its own parts at once.
+    if (own && cause !== 'dependency' && findByService([own], doubtfulNeed.service))
+      return undefined
+    return [planRestart(doubtfulNeed.service, doubtfulNeed.machine)]
   },
   words(problem) {
     const { name } = listDiagnoses(problem)[0]!.doubtfulNeed!

@@ -11,7 +11,7 @@ import { badMountsIn, type Health, portsIn } from './health.ts'
 const KINDS = [
   // Something that the guest needs has failed, which can explain all the rest.
   'elsewhere',
-  // systemd has given up.
+  // systemd has given up, or the fault is back after a restart.
   'final',
   // A service says that it is starting, or is at work. Others may fail until it is ready.
   'starting',
@@ -46,6 +46,8 @@ export type Fault = {
   /** The service runs, and reports an error. */
   hasAnswered?: boolean | undefined
   mayBeStarting?: boolean | undefined
+  /** The service has started at this time (ms), and fails as it did before. */
+  repeatsSince?: number | undefined
   /** A check of the guest itself fails. */
   isOwnCheck?: boolean
 }
@@ -88,10 +90,11 @@ export const faultsOfChecks = (
   diagnose: (check: string) => Diagnosis | undefined,
 ): Fault[] => {
   const faults: Fault[] = []
-  const add = (state: CheckState, kind: FaultKind, which = ''): void => {
+  const add = (state: CheckState, kind: FaultKind, which = '', repeatsSince?: number): void => {
     const { check, last } = state
     faults.push({
       kind,
+      repeatsSince,
       of: check.name,
       symptom: describeSymptom(state),
       hasAnswered: !NO_ANSWER.includes(last?.status),
@@ -103,7 +106,8 @@ export const faultsOfChecks = (
   const affected = [...before.checks, ...(before.dependants ?? [])].map((name) => harmless(name))
   for (const state of failingOf(states, before.checks)) {
     const diagnosis = diagnose(state.check.name)
-    add(state, kindOf(state, diagnosis))
+    const isRepeated = diagnosis?.reason === 'error-persists'
+    add(state, kindOf(state, diagnosis), '', isRepeated ? diagnosis.signs?.startedAt : undefined)
     const need = diagnosis?.suspectedNeed
     if (need && !affected.includes(need) && !before.needs?.includes(need))
       faults.push({ kind: 'elsewhere', text: `${need}, which it may need, is down too` })

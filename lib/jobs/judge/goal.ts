@@ -28,6 +28,8 @@ export type Goal = {
   isLocal?: boolean
   /** How each check failed before the repair. */
   symptoms?: Record<string, string>
+  /** The repair was planned at this time (ms), and only restarts, so an early verdict undoes nothing. */
+  restartsAt?: number | undefined
 }
 
 export const runsIn = ({ units = [], containers = [] }: Inside, { name }: ServiceOwner): boolean =>
@@ -52,11 +54,12 @@ type Repaired = {
   meant?: readonly ServiceOwner[] | undefined
   failing: readonly string[]
   wasDown: boolean
+  onlyRestarts?: boolean
 }
 
 /** Plans by what Jarvis has last seen. Without services, the goal is that of the failing checks. */
 export const planGoal = (site: JobSite, ref: Machine, repaired: Repaired): Required<Goal> => {
-  const { services, meant = services, failing, wasDown } = repaired
+  const { services, meant = services, failing, wasDown, onlyRestarts } = repaired
   const inside = site.insideOf(machineKey(ref))
   const all = site.allChecks().filter(runsOnRequest)
   const ofGuest = site.checksOf(machineKey(ref)).filter(runsOnRequest)
@@ -101,6 +104,7 @@ export const planGoal = (site: JobSite, ref: Machine, repaired: Repaired): Requi
     rest,
     wasDown,
     isLocal: false,
+    restartsAt: onlyRestarts ? site.clock.now() : undefined,
     symptoms: Object.fromEntries(failed.map((one) => [nameCheck(one), describeSymptom(one)])),
   }
 }
@@ -154,12 +158,12 @@ export const faultsOfGoal = (inside: Inside, { services }: Goal): Fault[] =>
     return { of, kind: 'unready', text: `${nameOf(of)} does not listen on port ${closed}` }
   })
 
-/** A unit that runs and listens nowhere may be starting without any sign of work. */
+/** A unit that runs and listens nowhere may be starting without any sign of work. Docker's ports count for its containers. */
 export const isAnySilent = (inside: Inside, { services }: Goal): boolean => {
   const listeners = [...inside.ports, ...(inside.sockets ?? [])].flatMap(({ owner }) => owner ?? [])
-  return services.some(
-    (one) => one.kind === 'unit' && runsIn(inside, one) && !hasName(listeners, one.name),
-  )
+  return services
+    .filter(({ kind, name }) => kind === 'unit' && name !== 'docker.service')
+    .some((one) => runsIn(inside, one) && !hasName(listeners, one.name))
 }
 
 /**
@@ -168,6 +172,8 @@ export const isAnySilent = (inside: Inside, { services }: Goal): boolean => {
  */
 export const weighFault = (fault: Fault, before: Health, goal: Goal): FaultKind => {
   const { kind, of = '', symptom } = fault
+  if ((fault.repeatsSince ?? 0) > (goal.restartsAt ?? Infinity) && goal.checks.includes(of))
+    return 'final'
   if (kind === 'starting' || kind === 'unchecked' || kind === 'unseen') return kind
   const isCheck = symptom !== undefined
   const hasWorked = isCheck

@@ -61,6 +61,7 @@ export const planStarts = async (
     meant: service && [service],
     failing: judged.length > 0 || isOfNode ? blaming : [...blaming, ...ofGuest],
     wasDown: judged.some(({ is }) => is !== 'running'),
+    onlyRestarts: restart !== undefined,
   })
   if (!isOfNode && judged.length + expected.checks.length + expected.dependants.length === 0)
     throw refuse('unjudged', 'Jarvis could not tell whether this helps. Name the failing service.')

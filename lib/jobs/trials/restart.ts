@@ -3,6 +3,8 @@ import { judgeService } from '../../cluster/applications/state.ts'
 import { machineKey } from '../../cluster/machine.ts'
 import { CHECK, KEEP, RESULT, type ServiceStart, START, type TrialKind } from './types.ts'
 
+const DOCKER: ServiceStart = { kind: 'unit', name: 'docker.service', how: 'restart' }
+
 export const restartKind: TrialKind<string> = {
   steps: () => ({
     [KEEP]: { title: 'Note what works' },
@@ -10,17 +12,21 @@ export const restartKind: TrialKind<string> = {
     [CHECK]: {},
     [RESULT]: {},
   }),
-  plan: async ({ restart }) =>
-    restart && {
+  async plan({ restart, viaDocker }) {
+    if (!restart) return undefined
+    // An application lists its databases last, and they must come up first.
+    const own = restart.services
+      .toReversed()
+      .map((one): ServiceStart => ({ ...one, how: viaDocker ? 'none' : 'restart' }))
+    const starts = viaDocker ? [DOCKER, ...own] : own
+    return {
       part: restart.id,
-      title: `Restart ${restart.name}`,
+      title: `Restart ${viaDocker ? 'Docker' : restart.name}`,
       summary: '',
-      calls: restart.services.toReversed().map(({ name }) => `restart ${name}`),
-      // An application lists its databases last, and they must come up first.
-      starts: restart.services
-        .toReversed()
-        .map((one): ServiceStart => ({ ...one, how: 'restart' })),
-    },
+      calls: starts.filter(({ how }) => how === 'restart').map(({ name }) => `restart ${name}`),
+      starts,
+    }
+  },
   // Pages show the last look, which would call a started application stopped until the verdict.
   async readBack({ site, guest }, _id, { restarted }) {
     const key = machineKey(guest.ref)

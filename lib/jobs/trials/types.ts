@@ -86,6 +86,8 @@ export type TrialRequest = InGuest & {
   service?: ServiceOwner | undefined
   files?: readonly EditedFile[] | undefined
   restart?: Pick<Application, 'id' | 'name' | 'services'> | undefined
+  /** The restart of Docker brings the containers of `restart` back. */
+  viaDocker?: boolean | undefined
   script?: RequestedScript | undefined
   /** The newest comes first. */
   findBackups(): Promise<Backup[]>

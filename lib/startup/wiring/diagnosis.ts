@@ -39,6 +39,8 @@ export const openDiagnosis = (
       whyUnseen: () => why,
     }
   }
+  const actedAt = new Map<string, number>()
+  onStop(bus.on('action.started', ({ target }) => void actedAt.set(target, clock.now())))
   const examiner = createExaminer({
     clock,
     log,
@@ -47,6 +49,7 @@ export const openDiagnosis = (
     virtualHosts,
     snapshot: () => cluster.snapshot(),
     checks: () => checksIn(needs, site),
+    actedAt: (machine) => actedAt.get(keyIn(id, machine)),
     addressOf,
     runCheck: (name) => void needs.checks.runNow(name),
     onSample: cluster.lookSoon,

@@ -62,6 +62,10 @@ export const openRepairs = (services: ForRunbooks, onStop: OnStop) => {
       const { site, key } = splitKey(object)
       return isMachineKey(key) ? sites.find(site)?.changes.surveyOf(key) : undefined
     },
+    applicationsOf(object) {
+      const { site, key } = splitKey(object)
+      return isMachineKey(key) ? services.clusterJobs.siteOf(site).applicationsOf(key) : undefined
+    },
     // Nothing is installed on a node without the consent of its owner.
     off: config.repairs.crashEvidence ? off : [...off, addCrashEvidence.name],
     own: createOwnRunbooks(join(config.data, 'runbooks')),

@@ -19,6 +19,7 @@ import { type ReachedMachine, reachMachine } from '../inside/reach.ts'
 import { PROPOSABLE_CHANGE } from '../presets.ts'
 import { clusterJobsOf } from '../start-job.ts'
 import { prepareChange } from '../trials/prepare.ts'
+import { prepareDockerRestart } from './docker-restart.ts'
 import { describeEffect, findApplication } from './find.ts'
 
 const requireAllParts = ({ name, parts }: JudgedApplication, machine: ReachedMachine): void => {
@@ -50,14 +51,14 @@ const isStopped = async (
 export const applicationRestart = defineActionTool({
   name: 'application_restart',
   title: 'Restart an application',
-  description: 'Restarts an app by its name or id, and checks it.',
+  description: 'Restarts an app, or its Docker, and checks it.',
   topic: 'guests',
   proof: 'the job runs; it judges the application and its neighbours afterwards',
   rules: {
     tier: {
       lowest: 'YELLOW',
       highest: 'RED',
-      when: 'if one of its units or containers has been stopped',
+      when: 'if one of its units or containers has been stopped, and with docker',
       reason: 'the application starts again by itself',
     },
     taint: 'if suspicious',
@@ -76,13 +77,15 @@ export const applicationRestart = defineActionTool({
   input: () =>
     machineInput({
       application: z.string().trim().min(1).max(140),
+      docker: z.boolean().optional(),
     }),
   key: (args) => keyOfArgs(args),
-  async prepare(context, { vmid, node, application }, onBehalfOf): Promise<PreparedAction> {
+  async prepare(context, { vmid, node, application, docker }, onBehalfOf): Promise<PreparedAction> {
     const machine = await reachMachine(context, { vmid, node })
     const all = context.applications?.listOn(context.site, machineKey(machine.ref)) ?? []
     const restart = findApplication(all, application, machine)
     requireAllParts(restart, machine)
+    if (docker) return prepareDockerRestart(context, { vmid, node }, machine, restart, onBehalfOf)
     const resumed = context.applications?.listPausedChecks(restart)
     const verb = (await isStopped(context, restart, machine)) ? 'start' : 'restart'
     const change = { vmid, node, restart, resumed, isStart: verb === 'start' }

@@ -1,16 +1,13 @@
 /** Stops all units and containers of an application, and pauses its checks until it runs again. */
 
 import * as z from 'zod'
-import { minutes, seconds } from '../../base/clock.ts'
+import { minutes } from '../../base/clock.ts'
 import { someOf } from '../../base/format.ts'
-import { harmless, nameOf } from '../../base/sanitize.ts'
-import type { ServiceOwner } from '../../cluster/inside/types.ts'
-import { describePlace, guestScript, type Machine, machineKey } from '../../cluster/machine.ts'
-import type { JobSite } from '../../jobs/steps/types.ts'
+import { harmless } from '../../base/sanitize.ts'
+import { describePlace, guestScript, machineKey } from '../../cluster/machine.ts'
 import { STOP_AND_START } from '../../jobs/trials/files/read-back.ts'
 import { PRELUDE } from '../../jobs/trials/run.ts'
 import { readRuns, toWord } from '../../jobs/trials/services.ts'
-import { isJarvis } from '../../jobs/updates/images/own-guest.ts'
 import { outcomeOf } from '../containers/engine.ts'
 import { defineActionTool, type PreparedAction } from '../define-tool.ts'
 import { keyOfArgs, machineInput } from '../inside/machine-input.ts'
@@ -19,12 +16,7 @@ import { OPERATOR_CHANGE } from '../presets.ts'
 import { clusterJobsOf } from '../start-job.ts'
 import { readUntilExpected } from '../verify.ts'
 import { describeEffect, findApplication } from './find.ts'
-
-/** Prints the containers that Docker deletes when they stop. */
-const LIST_SHORT_LIVED = guestScript(
-  'short-lived-containers',
-  `for name; do [ "$(docker container inspect --format '{{.HostConfig.AutoRemove}}' "$name")" != true ] || echo "$name"; done`,
-)
+import { whyNotStopped } from './interruption.ts'
 
 /** Takes `KIND:NAME`. Many programs exit with an error when they are stopped, which must not look like a crash. */
 const STOP = guestScript(
@@ -36,17 +28,6 @@ switch stop
 for service; do [ "$service" = "\${service#unit:}" ] || systemctl reset-failed -- "\${service#unit:}"; done
 echo end`,
 )
-
-const holdsJarvis = (site: JobSite, ref: Machine, services: readonly ServiceOwner[]): boolean => {
-  const surveyed = site.changes.surveyOf(machineKey(ref))?.services ?? []
-  return (
-    site.runsIn(machineKey(ref)) &&
-    services.some(({ name }) => {
-      const { image, traits } = surveyed.find((one) => one.name === name) ?? {}
-      return isJarvis({ id: '', name, project: traits?.project ?? '', image: image?.tag ?? '' })
-    })
-  )
-}
 
 export const applicationStop = defineActionTool({
   name: 'application_stop',
@@ -82,9 +63,6 @@ export const applicationStop = defineActionTool({
     const found = findApplication(all, application, machine)
     const { services } = found
     for (const { kind, name } of services) if (kind === 'unit') requireApplication(ref, name)
-    const args = services.filter(({ kind }) => kind === 'container').map(({ name }) => name)
-    const { stdout } = await machine.run({ script: LIST_SHORT_LIVED, args, timeoutMs: seconds(15) })
-    const shortLived = args.find((name) => stdout.split('\n').includes(name))
     const name = harmless(found.name)
     const place = { site: clusterJobsOf(context).site, guest: { label, ref } }
     const isRunning = async (): Promise<boolean> =>
@@ -101,9 +79,7 @@ export const applicationStop = defineActionTool({
     const users = all
       .filter(({ needs }) => needs.includes(found.id))
       .map((one) => harmless(one.name))
-    const whyNot = holdsJarvis(place.site, ref, services)
-      ? `${name} includes Jarvis itself, which could not start again. Stop it in a terminal.`
-      : shortLived && `Docker would delete ${nameOf(shortLived)}, because it runs with --rm.`
+    const whyNot = await whyNotStopped(place.site, machine, name, services)
     return {
       label,
       targets,

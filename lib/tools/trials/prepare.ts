@@ -181,6 +181,7 @@ type Arguments = Pick<
   | 'backup'
   | 'files'
   | 'restart'
+  | 'viaDocker'
   | 'script'
 > &
   MachineArgs & {
@@ -196,8 +197,10 @@ type Arguments = Pick<
 /** `onlyRemakes`: it only creates lost folders or sets aside a lock file from before the boot, and starts only crashed services. */
 export type PreparedChange = PreparedAction & { onlyRemakes?: boolean }
 
-const nameWork = ({ restart, files, reinstall, undo, script, isStart }: Arguments): string => {
+const nameWork = (args: Arguments): string => {
+  const { restart, viaDocker, files, reinstall, undo, script, isStart } = args
   if (script) return 'Script'
+  if (viaDocker) return 'Restart of Docker'
   if (restart) return `${isStart ? 'Start' : 'Restart'} of ${restart.name}`
   if (reinstall) return 'Repair of packages'
   return files ? 'Edit of a file' : `${undo ? 'Undo' : 'Revert'} of a change`

@@ -127,7 +127,7 @@ test('the needs of a stored outage get the key of their machine', async () => {
     const words = { name: 'Shop', says: 'is down', severity: 'crit', evidence: [] }
     const problem = { ...words, id: `${kind} ${object}`, kind, object, outage }
     const store = createIncidentStore(db)
-    const { id } = store.open({ problem, since: 1000 }, 1000, 1000)
+    const { id } = store.open({ problem, since: 1000 }, 1000)
     rewriteOldIncidents(db)
     assert.equal(store.find(id).outage.diagnoses, diagnose({ machine: 'guest/101' }))
   }

@@ -60,6 +60,8 @@ export type ExaminerOptions = {
   snapshot(): Machines
   /** Their `guest` is a bare VMID. */
   checks(): readonly CheckState[]
+  /** When the last action on the machine with this key began (ms). */
+  actedAt?(machine: string): number | undefined
   addressOf(vmid: Vmid): string | undefined
   /** Runs a check out of turn. */
   runCheck?(name: string): void
@@ -253,6 +255,10 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
       last?.service?.run !== sample.service?.run
     // The start of a service that was down may be a try of Jarvis, which is no loop.
     const wasDown = last?.service?.processes?.count === 0
+    const isRestart = isNewRun && !wasDown
+    const actedAt = options.actedAt?.(ownObjectOf(state)) ?? 0
+    // An action excuses only the first start that follows it.
+    const isAsked = isRestart && actedAt > (before?.beforeRestart?.at ?? state.since)
     const passes = sample.answer?.is === 'passes'
     const isSame = before && !isNewRun && last?.answer?.is === sample.answer?.is
     const hasProgressed = last && hasProgressedBetween(last, sample)
@@ -266,8 +272,10 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
       since: state.since,
       samples: [...(before?.samples ?? []), sample].slice(-MOST_SAMPLES),
       workedAt: passes ? sample.at : before?.workedAt,
-      restarts: passes ? 0 : (before?.restarts ?? 0) + Number(isNewRun && !wasDown),
+      restarts: passes ? 0 : (before?.restarts ?? 0) + Number(isRestart),
+      askedRestarts: passes ? 0 : (before?.askedRestarts ?? 0) + Number(isAsked),
       beforeRestart: isNewRun ? last : before?.beforeRestart,
+      firstRun: passes ? undefined : (before?.firstRun ?? (isNewRun ? last : undefined)),
       changedAt: isSame ? before.changedAt : sample.at,
     })
   }

@@ -46,10 +46,12 @@ export type Examination = {
   samples: readonly CheckSample[]
   /** When it last passed inside. */
   workedAt: number | undefined
-  /** How often its service has started anew in between. */
+  /** How often its service has started anew in between, and how often an action had asked for that. */
   restarts: number
-  /** The last sample of the run before the present one. */
+  askedRestarts?: number
+  /** The last sample of the run before the present one, and of the first run that has failed. */
   beforeRestart?: CheckSample | undefined
+  firstRun?: CheckSample | undefined
   /** When the service, or a neighbour that it may wait for, was last seen to make progress. */
   progressAt?: number | undefined
   neighbourProgressAt?: number | undefined

@@ -4,7 +4,13 @@ import { isInside, isStrong, type Suspect } from '../record.ts'
 import type { Candidate } from './types.ts'
 
 const MOST_INSIDE = 5
-const ORDER: readonly Suspect['evidence'][] = ['named', 'first-start', 'needed', 'nearby']
+const ORDER: readonly Suspect['evidence'][] = [
+  'named',
+  'first-start',
+  'relapse',
+  'needed',
+  'nearby',
+]
 
 /** The files of a guest change most often, so their change is most likely a coincidence. */
 const rankKind = ({ kind, machine, evidence }: Suspect): number => {

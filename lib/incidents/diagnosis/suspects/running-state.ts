@@ -2,6 +2,7 @@
 import { BlockList } from 'node:net'
 import { list } from '../../../base/format.ts'
 import { harmless, isBelow } from '../../../base/sanitize.ts'
+import { isBlocking } from '../../../cluster/changes/baseline/comparisons.ts'
 import type { Comparison, StateDifference } from '../../../cluster/changes/baseline/types.ts'
 import type { Diagnosis } from '../record.ts'
 
@@ -23,6 +24,16 @@ const overlaps = (a: string, b: string): boolean => {
 
 /** Docker adds such rules for each new network and container, to keep them apart. */
 const OF_DOCKER = /^-A (?:DOCKER(?!-USER)|PREROUTING .*! -i (?:docker0|br-[\da-f]{12}) )/
+
+/** Docker makes these links, and all addresses, routes and rules that name one. */
+const DOCKER_LINK = /(?:^| )(?:docker0|br-[\da-f]{12}|veth[\da-f]{7})(?: |$)/
+
+export const isOfDocker = (one: StateDifference): boolean =>
+  DOCKER_LINK.test(one.text) && !isBlocking(one)
+
+/** The rules of other networks go with their applications, but those of docker0 only when a firewall is loaded anew. */
+const isFlushed = ({ isNew, text }: StateDifference, { diagnosis }: StateClues): boolean =>
+  !isNew && diagnosis.service?.kind === 'container' && /^-A DOCKER.* docker0 /.test(text)
 
 /** A ban of a stranger's address, or a rule for another port, has nothing to do with the outage. */
 const concerns = (text: string, { networks }: Comparison, { ports }: StateClues): boolean => {
@@ -49,6 +60,7 @@ const fits = (one: StateDifference, comparison: Comparison, clues: StateClues): 
       return (isCutOff || !failsInside) && concerns(one.text, comparison, clues)
     case 'rule':
     case 'firewall':
+      if (isFlushed(one, clues)) return isCutOff
       return one.isNew && (isCutOff || !failsInside) && concerns(one.text, comparison, clues)
     case 'mount':
     case 'read-only':

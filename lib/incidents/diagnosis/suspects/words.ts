@@ -74,6 +74,9 @@ const describeTime = ({ at }: Suspect, { now, timeZone = 'UTC' }: Moment): strin
 export const describeEdit = (suspect: Suspect, moment: Moment): string =>
   `${describeChange(suspect)} ${describeTime(suspect, moment)}.`
 
+export const describeRelapses = (suspect: Suspect, moment: Moment): string =>
+  `It has kept failing since ${describeChange(suspect)} ${describeTime(suspect, moment)}`
+
 const describeEvidence = (
   suspects: readonly Suspect[],
   passedAt: number,
@@ -88,6 +91,8 @@ const describeEvidence = (
     return first.at < passedAt - minutes(1)
       ? `It has failed on loading an earlier change: ${change}.`
       : `It has been down since ${change}.`
+  if (first.evidence === 'relapse')
+    return `${describeRelapses(first, moment)}, so that may be the cause.`
   const isStrong = first.evidence === 'named' || first.evidence === 'first-start'
   const named = suspects.filter(({ evidence }) => !isStrong || evidence === first.evidence)
   // An update stays a suspect for its whole probation, so it may be a day old.

@@ -9,6 +9,7 @@ import { isStrong, listDiagnoses, listSuspects } from '../../diagnosis/record.ts
 import { findPassedAt } from '../../diagnosis/suspects/inside.ts'
 import {
   describeStateDifferences,
+  isOfDocker,
   mayEndWithBoot,
   selectStateDifferences,
 } from '../../diagnosis/suspects/running-state.ts'
@@ -46,7 +47,12 @@ export const withRunningState = (problem: Problem, scene: Scene): Problem => {
   const changed = describeStateDifferences(differences)
   return {
     ...problem,
-    outage: { ...outage, hasDrifted, blockedBy: differences.filter(isBlocking).map(toLine) },
+    outage: {
+      ...outage,
+      hasDrifted,
+      isOfDocker: differences.every(isOfDocker),
+      blockedBy: differences.filter(isBlocking).map(toLine),
+    },
     words: { ...problem.words, changed },
     evidence: [...problem.evidence, pageLine('What differs', changed)],
   }

@@ -9,6 +9,7 @@ import { listUpdatesBefore } from '../../diagnosis/suspects/updates.ts'
 import {
   describeEdit,
   describePastCause,
+  describeRelapses,
   describeSuspects,
   describeUpdate,
   MOST_NAMED,
@@ -78,6 +79,8 @@ const addSuspects = (problem: Problem, scene: Scene): Problem => {
       ? describeSuspects(isInQuestion ? [{ ...first, isCause: true }] : suspects, workedAt, scene)
       : describeEdit(first, scene)
     if (first.isCause && hasFailed) words.past = describePastCause(first, words.isPlural)
+    // A restart ends most relapses before an alert is due, so their recovery names the change.
+    if (first.evidence === 'relapse') words.past = describeRelapses(first, scene)
     evidence.push(pageLine('What changed', words.changed))
     // The headline of a removed application has told the change already.
     if (problem.outage?.removed) words.changed = undefined

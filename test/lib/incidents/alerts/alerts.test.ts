@@ -127,7 +127,7 @@ const begin = ({ store, bus, clock }: World, n: number, severity?: Problem['seve
     since: now,
     phaseSince: now,
   }
-  const { id, object } = store.open(tracked, now, now - minutes(30))
+  const { id, object } = store.open(tracked, now)
   bus.emit('incident.opened', {
     incident: id,
     target: object,

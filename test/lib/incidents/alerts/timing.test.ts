@@ -86,11 +86,7 @@ const openWorld = async () => {
     alerts: () => alerts,
     choose: (topics: AlertTopic[]) => alerts.update(hook.id, { topics }),
     open(problem: Problem, status?: RepairStatus): number {
-      const { id } = store.open(
-        { problem, since: clock.now() },
-        clock.now(),
-        clock.now() - minutes(30),
-      )
+      const { id } = store.open({ problem, since: clock.now() }, clock.now())
       statuses.set(id, status)
       bus.emit('incident.opened', { ...about(id), severity: problem.severity })
       return id

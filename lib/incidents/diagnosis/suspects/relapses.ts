@@ -1,0 +1,46 @@
+/** Finds the last change of a service that works after each start, and then fails again. Pure. */
+
+import { hours } from '../../../base/clock.ts'
+import { isKeyOf } from '../../../base/keys.ts'
+import { isSameService } from '../evidence/target.ts'
+import { liesElsewhere } from '../reasons.ts'
+import { listDiagnoses } from '../record.ts'
+import type { OutageScene } from '../scene.ts'
+import { findPassedAt } from './inside.ts'
+import { listOpenChanges } from './open-changes.ts'
+import type { Candidate, FailingProblem } from './types.ts'
+
+/** A relapse comes within half an hour, so a change that has worked for twice as long has outlasted it. */
+const OUTLASTS_MS = hours(1)
+
+export const listRelapseSuspects = (problem: FailingProblem, scene: OutageScene): Candidate[] => {
+  const { object: machine } = problem
+  const { service, cause, failedNeed } = listDiagnoses(problem)[0] ?? {}
+  const survey = service && scene.changes?.surveyOf(machine)
+  const known = survey?.services.find((one) => isSameService(one, service))
+  if (!scene.changes || !survey || !known || !cause || liesElsewhere(cause) || failedNeed) return []
+  const firstAt = scene.relapsesSince?.(problem)
+  if (firstAt === undefined) return []
+  const open = listOpenChanges({
+    // A start that has worked for some minutes has proved nothing about such a failure.
+    service: { ...known, provedAt: firstAt - OUTLASTS_MS },
+    survey,
+    changes: scene.changes.of(machine).filter((change) => !scene.isOwnRepair?.(machine, change)),
+    copies: scene.changes.copies,
+    passedAt: findPassedAt(problem, scene),
+    error: '',
+    flaw: undefined,
+    closedPorts: [],
+  })
+  // What was changed again after the first failure may have been the cure of that one.
+  return open
+    .filter(({ isOwn, at }) => isOwn && at <= firstAt)
+    .sort((a, b) => b.at - a.at)
+    .slice(0, 1)
+    .map(({ earliest, ...change }) => ({
+      ...change,
+      machine,
+      evidence: 'relapse',
+      isOfService: isKeyOf('node', machine) || undefined,
+    }))
+}
