@@ -9,6 +9,7 @@ import { BED, type Container, createContainer } from './container.ts'
 import { surveyFiles } from './damage/survey.ts'
 import { playDry, tryDamage } from './dry-run.ts'
 import { REAL_NODE } from './guest-files.ts'
+import { serveMirror } from './mirror.ts'
 import { type Plan, type Report, type Result, toResult } from './plan.ts'
 import { playFault } from './play.ts'
 import { openTrace } from './trace.ts'
@@ -55,6 +56,7 @@ const work = async ({ job, guests, hosts }: Plan): Promise<Result> => {
         `Enter ${container.guest.address} with: test/apps/enter.sh ${process.env.BED} ${container.guest.name}`,
       )
   }
+  if (job.is === 'play') serveMirror(report)
   const onStarted = () => void report({ is: 'started' })
   if (job.is === 'play')
     return playFault({

@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process'
 import type { Server } from 'node:net'
 import { join } from 'node:path'
+import { fetchPackage } from './mirror.ts'
 import { type Plan, type Report, type Result, toResult } from './plan.ts'
 
 /** `started` resolves when the bed no longer needs much CPU time. */
@@ -23,6 +24,11 @@ export const openBed = (bundle: string, plan: Plan, listener?: Server): OpenBed 
     child.on('message', (report: Report) => report.is === 'ended' && resolve(report.result))
     child.on('error', ({ message }) => resolve(toResult([`The bed failed: ${message}`])))
     child.on('close', () => resolve(toResult(['The bed ended without a result.'])))
+  })
+  child.on('message', async (report: Report) => {
+    if (report.is !== 'wants') return
+    await fetchPackage(report.path)
+    child.send(report.path, () => undefined)
   })
   child.send(plan, listener, () => listener?.close())
   const started = new Promise((resolve) => child.once('message', resolve))

@@ -37,7 +37,11 @@ export type Result = {
   why: string[]
 }
 
-export type Report = { is: 'started' } | { is: 'ended'; result: Result }
+/** The runner answers `wants` with the same path, once it has tried to fetch that package. */
+export type Report =
+  | { is: 'started' }
+  | { is: 'wants'; path: string }
+  | { is: 'ended'; result: Result }
 
 export const toResult = (why: string[]): Result => ({
   right: why.length === 0,
