@@ -80,11 +80,15 @@ const findStartOfRun = (service: ExaminedService, inside: Inside): number => {
   return Math.max(0, ...log.map(({ lastAt = 0 }) => lastAt)) - LAST_RUN_MS
 }
 
-/** Each run may meet another mistake, so earlier runs count only if the last one has logged no error. */
-const selectLastRun = (lines: Rated[], service: ExaminedService): Rated[] => {
+const listOfLastRun = (lines: Rated[], service: ExaminedService): Rated[] => {
   const { processes, startedAt, crashes } = service
   const from = (processes?.count ? crashes.at(-2)?.at : startedAt) ?? 0
-  const ofRun = lines.filter(({ lastAt = from }) => lastAt >= from)
+  return lines.filter(({ lastAt = from }) => lastAt >= from)
+}
+
+/** Each run may meet another mistake, so earlier runs count only if the last one has logged no error. */
+const selectLastRun = (lines: Rated[], service: ExaminedService): Rated[] => {
+  const ofRun = listOfLastRun(lines, service)
   const hasError = ofRun.some(
     ({ score, text, isNew, kind }) => score > 1 && (isNew || kind) && !isMinorLine(text),
   )
@@ -176,7 +180,10 @@ export const findError = (
     .sort((a, b) => b.score - a.score)
   const taken = hasFailed ? findTakenPort(service, inside) : undefined
   if (!best) {
-    const last = lines.filter(({ isNew, lastAt }) => hasFailed && isNew && lastAt).slice(-2)
+    // The run before may have ended cleanly, and its last words then explain nothing.
+    const last = listOfLastRun(lines, service)
+      .filter(({ isNew, lastAt }) => hasFailed && isNew && lastAt)
+      .slice(-2)
     if (last.length === 0 && !taken) return undefined
     // Such a line may repeat a line of the configuration.
     return {

@@ -104,6 +104,11 @@ test('without any word of error, the last new lines are quoted', () => {
   assert.equal(read(log).lines, ['pool size is 0'])
 })
 
+test('the last words of a clean stop are not quoted for a start that has logged nothing', () => {
+  const log = toJournal(9000, ['[info] Stopping flows', '[info] Stopped flows'])
+  assert.is(read(log, { facts: { startedAt: 9_000_900 } }), undefined)
+})
+
 test('JSON, colours and passwords do not reach the quote', () => {
   const line =
     '\u001b[31m{"level":"error","msg":"cannot use postgres://app:Quince7@db/app","token":"Damson4"}'
