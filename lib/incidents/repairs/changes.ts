@@ -5,6 +5,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { conjugate, type Phrase } from '../../base/action-names.ts'
 import { minutes } from '../../base/clock.ts'
 import { capitalised } from '../../base/format.ts'
+import { nameOf } from '../../base/sanitize.ts'
 import { isInside, listDiagnoses, type Suspect } from '../diagnosis/record.ts'
 import { describePastCause, nameSmallestRevert, nameWayBack } from '../diagnosis/suspects/words.ts'
 import type { Finding } from '../problems/types.ts'
@@ -14,6 +15,12 @@ type WayBack = { args: Record<string, unknown>; phrase: Phrase; suspect?: Suspec
 
 /** With more equally likely files, one try for each would prolong the outage too much. */
 const MOST_GUESSES = 2
+
+const nameRemoval = (lines: readonly string[]): Phrase => {
+  const [kind, name] = lines[0]!.split(' ')
+  if (kind === 'unit') return [['stop', nameOf(name)]]
+  return [['remove', lines.length > 1 ? 'the new rules' : 'the new rule']]
+}
 
 const listWaysBack = (problem: Finding, scene: RepairScene): WayBack[] => {
   const [{ flaw, service, reason } = {}] = listDiagnoses(problem)
@@ -72,7 +79,7 @@ const listWaysBack = (problem: Finding, scene: RepairScene): WayBack[] => {
   if (rules.length > 0)
     ways.unshift({
       args: service ? { ...own, rules, service: service.name } : { ...own, rules },
-      phrase: [['remove', rules.length > 1 ? 'the new rules' : 'the new rule']],
+      phrase: nameRemoval(rules),
     })
   const deleted = problem.outage?.deleted
   if (deleted)

@@ -17,6 +17,7 @@ const REFUSALS = {
     'Jarvis cannot compare this machine with its baseline. It may have none, or its disk may be too slow.',
   'no-source':
     'Neither a copy nor a package has the former content of {subject}. A backup may still have it.',
+  'no-download': 'The package {subject} could not be downloaded.',
   'rule-stays': 'Jarvis could not remove the rule.',
   'rule-gone': 'Jarvis could not add a rule again. The rules are listed in {subject}.',
   'too-many': '{subject} holds too many files to keep their owners and modes.',

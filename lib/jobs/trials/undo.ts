@@ -187,7 +187,7 @@ export const createUndoKind = (kinds: Record<string, TrialKind<unknown>>): Trial
     const differences = await listDifferences(request, part)
     const groups = listGroups(input.parts)
     const subjects = [...goneBack, ...[...differences, ...groups].map(({ path }) => path)]
-    const unnamed = input.parts[0]?.kind === 'rules' ? 'the rules' : 'the permissions'
+    const unnamed = input.parts[0]?.kind === 'rules' ? 'the network' : 'the permissions'
     const subject = subjects.length > 0 ? someOf(subjects) : unnamed
     const work = input.parts[0]?.kind === 'edits' ? 'edit' : 'revert'
     const added = input.starts.find(({ adds }) => adds?.length)?.adds

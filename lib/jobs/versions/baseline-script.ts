@@ -35,17 +35,21 @@ const LIST_LOADED = String.raw`list_loaded() {
     }' | sort -u
 }`
 
-/** Only what every user of the machine may read is copied. */
+/** Of the files that not every user may read, only those among `$needed` are copied. */
 const COPY_ETC = `copy_etc() {
-  find /etc -xdev ! -perm -004 -prune -o -name '*[[:cntrl:]]*' -prune -o -type f -size -256k -printf '%k etc/%P\\n' |
+  {
+    printf '%s\\n' "$needed" | grep ^/etc/ | xargs -rd '\\n' -I {} find {} -maxdepth 0 -type f -size -256k -printf '%k %p\\n'
+    find /etc -xdev ! -perm -004 -prune -o -name '*[[:cntrl:]]*' -prune -o -type f -size -256k -printf '%k %p\\n'
+  } | sed 's, /, ,' | awk '!seen[$0]++' |
     awk '(sum += $1) < ${MOST_COPIED_KIB}' | cut -d ' ' -f 2- |
     tar -C / -c -I 'gzip -1' -f "$PWD/etc.tar.gz" --numeric-owner --no-unquote --verbatim-files-from -T -
   [ $? -le 1 ]
 }`
 
 /**
- * Takes `take` and the last proved start of each service, in seconds. The first baseline after such a start stays,
- * because a later one may hold damage that shows only at the next start. `drop` deletes all baselines.
+ * Takes `take`, the private files that services need with line breaks between them, and the last proved start of each
+ * service, in seconds. The first baseline after such a start stays, because a later one may hold damage that shows
+ * only at the next start. `drop` deletes all baselines.
  */
 export const TAKE_BASELINE = guestScript(
   'baseline-take',
@@ -58,13 +62,13 @@ take() (
     sort -S 16M -T . -o listed listed && gzip -1 <listed >files.gz && rm listed && copy_etc && { sync -f . || :; }
 )
 if [ "$1" = drop ]; then rm -rf ${BASELINES_IN}; echo end; exit; fi
-shift
+needed=$2; shift 2
 can_list && mkdir -p ${BASELINES_IN} && cd -P ${BASELINES_IN} && exec 9<. && flock -n 9 || { echo end; exit; }
 rm -rf .half
 now=$(date +%s)
 if take && list_baselines | awk -v now="$now" '$1 >= now' | xargs -r rm -rf && mv .half "$now"; then
-  needed=$(for at; do first_since "$at"; done | sort -nu | head -n ${MOST_BASELINES - 1})
-  list_baselines | grep -vxF -e "$now" -e "$needed" | xargs -r rm -rf
+  kept=$(for at; do first_since "$at"; done | sort -nu | head -n ${MOST_BASELINES - 1})
+  list_baselines | grep -vxF -e "$now" -e "$kept" | xargs -r rm -rf
 fi
 rm -rf .half
 [ -z "$(list_baselines)" ] || echo exists

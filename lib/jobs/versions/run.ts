@@ -18,6 +18,7 @@ import { findDisk, LEAST_FOR_UPDATE, measurePoolRoom, UPDATE_PERCENT } from './r
 import { buildStart, REPORT } from './scripts.ts'
 
 const LONGEST_MS = hours(2)
+const MOST_NEEDED = 200
 
 /** After `signal`, the run goes on by itself. `mustEnd` ends it. */
 type Control = { signal: AbortSignal; mustEnd(): boolean }
@@ -68,7 +69,14 @@ const renewBaseline = async (
   signal: AbortSignal,
 ): Promise<void> => {
   const [{ versions, surveyOf }, key, at] = [site.changes, machineKey(guest), site.clock.now()]
-  const args = [verb, ...listProvedStarts(surveyOf(key) ?? { services: [] }).map(String)]
+  const { services = [], lagMs, files = {} } = surveyOf(key) ?? {}
+  // No copy of a key leaves its machine, so only the baseline can bring a deleted one back.
+  const needed = Object.entries(files)
+    .filter(([, { type, id }]) => type === 'file' && !(id && site.changes.copies.has(id)))
+    .map(([path]) => path)
+    .filter((path) => path.startsWith('/etc/'))
+    .slice(0, MOST_NEEDED)
+  const args = [verb, needed.join('\n'), ...listProvedStarts({ services, lagMs }).map(String)]
   const call = { script: TAKE_BASELINE, args, signal, timeoutMs: seconds(TAKES_S) }
   const { stdout } = await runOn(site.ssh, guest, call)
   const known = versions.inspectionOf(key)!

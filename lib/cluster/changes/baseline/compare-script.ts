@@ -73,7 +73,8 @@ END {
  * Adds `SOURCE ARCHIVE MEMBER SUM` to each row. A copy counts if it has the size and time that the baseline has.
  * Of a package, only its checksums tell what is right, because it may have been upgraded since.
  * Other files change while their application works, so only code that has shrunk counts as changed there.
- * A link is of no use without its file. A file that another user has owned may be his program, so it gets no bit setuid.
+ * A key that was replaced has been renewed, and must not come back. A link is of no use without its file.
+ * A file that another user has owned may be his program, so it gets no bit setuid.
  */
 const FIND_SOURCES = String.raw`${PATHS}
 function named(path) { return path in wanted ? path : "/usr" path in wanted ? "/usr" path : "" }
@@ -98,6 +99,7 @@ END {
   for (row = 1; row <= count; row++) {
     $0 = rows[row]
     if ($1 == "changed" && ($4 == "l" ? $3 in listed : !($3 in packed || $3 in copied || ($11 < $7 && ($3 in is_code || $3 in loaded))))) continue
+    if ($1 == "changed" && $3 in copied && $5 !~ /[4-7]$/ && $11 > $7 / 2) continue
     if ($1 == "deleted" && $4 == "l" && follow($3, $7) in deleted && !has_source(follow($3, $7))) print $0, "none"
     else if ($1 == "closed" && $4 == "f" && length($5) > 3 && $6 != $10) print $0, "none"
     else if ($1 == "moved" || $1 == "closed" || $4 != "f") print $0, "baseline", listed[$3]
@@ -160,7 +162,7 @@ const SUM_UP = String.raw`sum_up() {
     FILENAME == "occupied" { occupied[$0]; next }
     FILENAME == "loaded" { if (!seen[$0]++) loaded[$2] = loaded[$2] " " $1; next }
     {
-      group = $1 FS $2; count[group]++; to[group] = $12
+      group = $1 FS $2; count[group]++; to[group] = $1 == "changed" && $4 == "l" ? $7 : $12
       lacking[group] += $13 == "none" || ($13 == "package" && debs[$14] == "") || ($1 == "moved" && $2 in occupied)
       if ($1 == "changed" && $4 == "f" && $11 < $7) has_shrunk[group] = 1
       if ($13 != "program" && $4 != "d" && $14 != "") package[group] = $14

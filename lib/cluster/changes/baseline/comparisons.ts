@@ -1,6 +1,7 @@
 /** Compares a machine with its baseline while one of its services fails, and remembers the result. */
 import { type Clock, hours, isWithin, seconds } from '../../../base/clock.ts'
 import { isPlainPath } from '../../../base/sanitize.ts'
+import { isOfProxmox } from '../../inside/node-units.ts'
 import { clockIn } from '../../inside/parse-services.ts'
 import type { Inside } from '../../inside/types.ts'
 import { hasEnded, type Machine, machineKey, runOn } from '../../machine.ts'
@@ -28,12 +29,13 @@ const STATE = new RegExp(`^(gone|new) (${STATE_KINDS.join('|')}) (.{1,200})$`, '
 /** A guest can write anything there. `at` is when the script has ended (ms). */
 export const parseFileDifferences = (output: string, at: number): FileDifference[] =>
   [...output.matchAll(GROUP)].flatMap((row) => {
-    const [, time, how, path = '', count, lacking, hasShrunk, name, units = '', movedTo] = row
-    if (!isPlainPath(path) || (how === 'moved' && !isPlainPath(movedTo ?? ''))) return []
+    const [, time, how, path = '', count, lacking, hasShrunk, name, units = '', to = ''] = row
+    if (!isPlainPath(path) || (how === 'moved' && !isPlainPath(to))) return []
     return {
       how: how as FileDifference['how'],
       path,
-      movedTo: movedTo || undefined,
+      movedTo: how === 'moved' ? to : undefined,
+      isLink: how === 'changed' && to !== '',
       at: clockIn(output, at)(seconds(Number(time))) ?? at,
       count: Number(count),
       lacking: Number(lacking),
@@ -67,6 +69,10 @@ export const isBlocking = ({ kind, isNew, text }: StateDifference): boolean =>
     ? /^-A (?!PVEFW-).* -j (?:DROP|REJECT)\b/.test(text)
     : (kind === 'rule' || kind === 'route') &&
       /(?:^| )(?:blackhole|unreachable|prohibit)\b/.test(text))
+
+/** A trial can take this line out of the running state. It switches a new unit off. */
+export const isRemovable = (one: StateDifference): boolean =>
+  isBlocking(one) || (one.kind === 'unit' && one.isNew && !isOfProxmox(one.text))
 
 /** Returns the last start that each of these services has proved, in seconds by the clock of their machine. */
 export const listProvedStarts = ({

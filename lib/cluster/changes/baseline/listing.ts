@@ -46,6 +46,9 @@ export const TIDY_STATE = String.raw`tidy_routes() { sed -E '/table local/d; s/ 
 tidy_rules() { sed -E 's/^[0-9]+:[[:space:]]*/rule /'; }
 tidy_firewall() { sed -nE 's/ -m comment --comment ("([^"\\]|\\.)*"|[^ ]*)//; s/^:([^ ]*) DROP .*/-P \1 DROP/; /DROP|REJECT/s/^/firewall /p'; }`
 
+/** systemd enables a service by such a link, also an instance of a template. */
+export const LIST_UNITS = String.raw`list_units() { find /etc/systemd/system -path '*.wants/*.service' -printf 'unit %f\n'; }`
+
 /** `list_state` prints `KIND TEXT`. Each kind is one of `STATE_KINDS`. */
 const LIST_STATE = `list_state() {
   {
@@ -57,13 +60,14 @@ const LIST_STATE = `list_state() {
     echo "host-name $(uname -n)"
     ${LIST_MOUNTS}
     awk -F : '{ print "user", $1, $3 }' /etc/passwd
+    list_units
   } | sed 's/ *$//' | sort -u
 }`
 
 /** The find of BusyBox cannot print these fields, so `can_list` fails there. */
 export const LISTING = `exec 2>/dev/null
 set -f; umask 077; tab=$(printf '\\t')
-${[LIMIT, LIST_FILES, TIDY_STATE, LIST_STATE].join('\n')}
+${[LIMIT, LIST_FILES, TIDY_STATE, LIST_UNITS, LIST_STATE].join('\n')}
 can_list() { find / -maxdepth 0 -printf ''; }
 list_baselines() { find . -maxdepth 1 -regex './[0-9]+' -printf '%f\\n' | sort -n; }
 first_since() { list_baselines | awk -v at="$1" '{ last = $1 } $1 >= at { exit } END { print last }'; }`

@@ -6,6 +6,8 @@ export const BASELINES_IN = `${KEPT_IN}/baselines`
 /** Of these files, only the lines of the system's lost accounts go back. */
 export const ACCOUNT_FILES = ['/etc/passwd', '/etc/group']
 
+export const HOST_NAME_FILE = '/etc/hostname'
+
 /**
  * Files that have changed together, named by the topmost `path`. `closed`: it has another owner, or has lost a permission.
  * `changed`: it has another content, or a link has another target.
@@ -15,6 +17,8 @@ export type FileDifference = {
   path: string
   /** Where a moved folder is now. */
   movedTo?: string | undefined
+  /** It is a link with another target. */
+  isLink?: boolean
   /** Of a deletion, only the last change of the folder above it is known, which may be later. */
   at: number
   /** The number of its files, links and folders, and of those for which nothing has the former content. */
@@ -38,6 +42,7 @@ export const STATE_KINDS = [
   'mount',
   'read-only',
   'user',
+  'unit',
 ] as const
 
 /** A line of the running state that only the machine has, or only its baseline. */

@@ -2,12 +2,18 @@
 import { basename } from 'node:path'
 import { minutes } from '../../../base/clock.ts'
 import { isBelow } from '../../../base/sanitize.ts'
-import { ACCOUNT_FILES, type FileDifference } from '../../../cluster/changes/baseline/types.ts'
+import {
+  ACCOUNT_FILES,
+  type FileDifference,
+  HOST_NAME_FILE,
+  type StateDifference,
+} from '../../../cluster/changes/baseline/types.ts'
 import { isCleared, type OpenChange, ROUNDING_MS, type SuspectInquiry } from './inquiry.ts'
 
 /** `log` has what the service has logged since it last worked. It is only searched, and never shown. */
 export type DifferenceInquiry = SuspectInquiry & {
   differences: readonly FileDifference[]
+  state?: readonly StateDifference[] | undefined
   log: string
   failsInside: boolean
 }
@@ -29,10 +35,23 @@ const isMeant = (word: string, { path, how }: FileDifference): boolean => {
   return how !== 'closed' && word.includes('.') && path.replace(/\.\w+$/, '').endsWith(module)
 }
 
+/** Returns the new host name that this file has brought. */
+const findHostName = (
+  { path }: FileDifference,
+  { state }: DifferenceInquiry,
+): string | undefined =>
+  path === HOST_NAME_FILE
+    ? state?.find(({ kind, isNew }) => kind === 'host-name' && isNew)?.text
+    : undefined
+
 /** 3: it is what the decisive line is about. 2: that line names it. 1: another new line does. */
-const rateNaming = (one: FileDifference, { flaw, error, log }: DifferenceInquiry): number => {
+const rateNaming = (one: FileDifference, inquiry: DifferenceInquiry): number => {
+  const { flaw, error, log } = inquiry
+  const hostName = findHostName(one, inquiry)
   const names = (text: string): boolean =>
-    (text.match(/[\p{L}\w./@+-]{2,}[\p{L}\w]/gu) ?? []).some((word) => isMeant(word, one))
+    (text.match(/[\p{L}\w./@+-]{2,}[\p{L}\w]/gu) ?? []).some(
+      (word) => isMeant(word, one) || (word === hostName && text === error),
+    )
   const subject = flaw?.subject?.replace(/:\d+$/, '') ?? ''
   const isModule = flaw?.kind === 'missing-program' && basename(one.path).split('.')[0] === subject
   if (isModule || (subject && isMeant(subject, one))) return 3
@@ -134,9 +153,12 @@ export const joinDifferences = (
   if (found.some(({ isOwn, naming }) => isOwn || naming > 0) || !inquiry.failsInside) return found
   const others = open.filter((one) => !related.includes(one)).sort((a, b) => b.at - a.at)
   const losses = others.filter(isLoss).slice(0, MOST_TOGETHER)
-  const hidden = others.filter(
-    ({ how, lacking }) => lacking === 0 && (how === 'moved' || how === 'closed'),
-  )
+  const hidden = others
+    .filter(({ lacking }) => lacking === 0)
+    .filter(
+      (one) =>
+        one.how === 'moved' || one.how === 'closed' || one.isLink || findHostName(one, inquiry),
+    )
   const groups = [...hidden.map((one) => [one]), ...(losses.length > 0 ? [losses] : [])]
   return [...found, ...groups.map((group) => toChange(group, 0, false))]
 }

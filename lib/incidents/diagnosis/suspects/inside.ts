@@ -198,7 +198,8 @@ export const listInsideSuspects = (problem: FailingProblem, scene: OutageScene):
       closedPorts: isOfNeed ? [] : closedPorts,
       isOwnRepair: (change: TimeSpan) => scene.isOwnRepair?.(machine, change) === true,
     }
-    const differences = (changes.surveyor?.comparisons.of(machine)?.files ?? []).filter(
+    const comparison = changes.surveyor?.comparisons.of(machine)
+    const differences = (comparison?.files ?? []).filter(
       ({ path }) => !isKeyOf('node', machine) || !holdsNodeFile(path),
     )
     const log = isOfNeed ? '' : listNewLines(examined, passedAt)
@@ -211,6 +212,7 @@ export const listInsideSuspects = (problem: FailingProblem, scene: OutageScene):
     for (const change of joinDifferences(recordedChanges, {
       ...inquiry,
       differences,
+      state: comparison?.state,
       log,
       failsInside,
     }))

@@ -75,7 +75,25 @@ const fits = (one: StateDifference, comparison: Comparison, clues: StateClues): 
       return one.isNew && failsInside
     case 'user':
       return !one.isNew && failsInside
+    case 'unit':
+      return false
   }
+}
+
+/** A tunnel is a new link with new routes. Its unit is named after it, or is the only new one. */
+const findUnitBehind = (
+  routes: readonly StateDifference[],
+  { state }: Comparison,
+): StateDifference | undefined => {
+  const added = state.filter(({ isNew }) => isNew)
+  const link = added
+    .flatMap(({ kind, text }) => (kind === 'address' ? text.split(' ').slice(1) : []))
+    .find((name) => routes.some(({ isNew, text }) => isNew && `${text} `.includes(` dev ${name} `)))
+  if (!link || state.some(({ isNew, text }) => !isNew && text.endsWith(` ${link}`)))
+    return undefined
+  const units = added.filter(({ kind }) => kind === 'unit')
+  const named = units.find(({ text }) => text.split(/[-@.]/).includes(link))
+  return named ?? (units.length === 1 && !DOCKER_LINK.test(link) ? units[0] : undefined)
 }
 
 /** The earlier kinds explain the later ones: a link that is down has lost its routes too. */
@@ -94,7 +112,9 @@ export const selectStateDifferences = (
   if (cause === 'stopped' || cause === 'wrong-check' || cause === 'certificate') return []
   const fitting = comparison.state.filter((one) => fits(one, comparison, clues))
   const first = ORDER.find((kind) => fitting.some((one) => one.kind === kind))
-  return fitting.filter(({ kind }) => !first || kind === first).slice(0, 3)
+  const chosen = fitting.filter(({ kind }) => !first || kind === first)
+  const unit = findUnitBehind(chosen, comparison)
+  return unit ? [unit, ...chosen.slice(0, 2)] : chosen.slice(0, 3)
 }
 
 const describe = ({ kind, isNew, text }: StateDifference): string => {
@@ -113,6 +133,7 @@ const describe = ({ kind, isNew, text }: StateDifference): string => {
     mount: isNew ? `a new mount hides ${shown}` : `${shown} is no longer mounted`,
     'read-only': `${shown} is mounted read-only`,
     user: `there is no longer a user ${first} with the number ${second}`,
+    unit: `${shown} is enabled`,
   }
   return sentences[kind]
 }
@@ -120,5 +141,7 @@ const describe = ({ kind, isNew, text }: StateDifference): string => {
 export const describeStateDifferences = (differences: readonly StateDifference[]): string =>
   `Unlike when it worked, ${list(differences.map(describe))}.`
 
-/** Accounts lie in a file, so no boot brings one back. */
-export const mayEndWithBoot = ({ kind }: StateDifference): boolean => kind !== 'user'
+/** Accounts lie in a file, so no boot brings one back, and an enabled unit makes its link again. */
+export const mayEndWithBoot = (differences: readonly StateDifference[]): boolean =>
+  differences.some(({ kind }) => kind !== 'user') &&
+  !differences.some(({ kind }) => kind === 'unit')

@@ -1,7 +1,7 @@
 /** Adds to an outage how the running state of its machine differs from the baseline. Pure. */
 import { seconds } from '../../../base/clock.ts'
 import { isServiceOutage } from '../../../base/sentences/problem.ts'
-import { isBlocking, toLine } from '../../../cluster/changes/baseline/comparisons.ts'
+import { isRemovable, toLine } from '../../../cluster/changes/baseline/comparisons.ts'
 import { findMachine } from '../../../cluster/state/machines.ts'
 import { isListedIn } from '../../diagnosis/evidence/groups.ts'
 import { isSameService } from '../../diagnosis/evidence/target.ts'
@@ -43,7 +43,7 @@ export const withRunningState = (problem: Problem, scene: Scene): Problem => {
   if (differences.length === 0) return problem
   // What has come with a boot would come again with the next one.
   const bootedAt = scene.now - seconds(findMachine(scene.snapshot, object)?.uptime ?? 0)
-  const hasDrifted = bootedAt < findPassedAt(problem, scene) && differences.some(mayEndWithBoot)
+  const hasDrifted = bootedAt < findPassedAt(problem, scene) && mayEndWithBoot(differences)
   const changed = describeStateDifferences(differences)
   return {
     ...problem,
@@ -51,7 +51,7 @@ export const withRunningState = (problem: Problem, scene: Scene): Problem => {
       ...outage,
       hasDrifted,
       isOfDocker: differences.every(isOfDocker),
-      blockedBy: differences.filter(isBlocking).map(toLine),
+      blockedBy: differences.filter(isRemovable).map(toLine),
     },
     words: { ...problem.words, changed },
     evidence: [...problem.evidence, pageLine('What differs', changed)],

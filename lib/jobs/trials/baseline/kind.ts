@@ -1,7 +1,7 @@
 /** The kind that puts groups of files back as the baseline of their machine has them. */
 import { count, someOf } from '../../../base/format.ts'
 import { parseFileDifferences } from '../../../cluster/changes/baseline/comparisons.ts'
-import type { FileDifference } from '../../../cluster/changes/baseline/types.ts'
+import { type FileDifference, HOST_NAME_FILE } from '../../../cluster/changes/baseline/types.ts'
 import { holdsNodeFile } from '../../../cluster/changes/node-files.ts'
 import { SET_PERMISSIONS } from '../files/permission-scripts.ts'
 import { RETURN_FILES, WRITE_FILES } from '../files/scripts.ts'
@@ -11,7 +11,7 @@ import { refuse, refuseFor, runScript } from '../run.ts'
 import { toWord } from '../services.ts'
 import type { InGuest, TrialKind } from '../types.ts'
 import { compareNow, expireComparison } from './comparison.ts'
-import { EMPTY_FOLDERS, KEEP_DIFFERENCES, MOVE_FOLDERS } from './scripts.ts'
+import { EMPTY_FOLDERS, KEEP_DIFFERENCES, LOAD_HOST_NAME, MOVE_FOLDERS } from './scripts.ts'
 
 type Group = Pick<FileDifference, 'how' | 'path' | 'movedTo' | 'count'>
 
@@ -85,6 +85,7 @@ export const baselineKind: TrialKind<BaselinePart> = {
       await runScript(run, SET_PERMISSIONS, [run.folder, 'new'])
     if (listPaths(part, 'moved').length > 0)
       await runScript(run, MOVE_FOLDERS, [run.folder, 'back', ...part.stops])
+    if (written.includes(HOST_NAME_FILE)) await runScript(run, LOAD_HOST_NAME, [])
     expireComparison(run)
   },
   async undo(run, part) {
@@ -95,6 +96,7 @@ export const baselineKind: TrialKind<BaselinePart> = {
     await runScript(run, EMPTY_FOLDERS, [run.folder, ...listPaths(part, 'deleted')])
     const written = listPaths(part, 'deleted', 'changed')
     const output = await runScript(run, RETURN_FILES, [run.folder, ...written])
+    if (written.includes(HOST_NAME_FILE)) await runScript(run, LOAD_HOST_NAME, [])
     expireComparison(run)
     return /^later$/m.test(output)
       ? `A version that was written in the meantime is kept in ${run.folder}/later.`

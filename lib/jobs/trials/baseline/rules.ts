@@ -1,11 +1,12 @@
-/** The kind that removes rules and routes which block traffic and which the baseline lacks. It changes no file. */
+/** The kind that removes what blocks traffic and what the baseline lacks: rules, routes, and the unit of a tunnel. */
 import { someOf } from '../../../base/format.ts'
-import { harmless } from '../../../base/sanitize.ts'
-import { isBlocking, toLine } from '../../../cluster/changes/baseline/comparisons.ts'
-import { TIDY_STATE } from '../../../cluster/changes/baseline/listing.ts'
+import { harmless, nameOf } from '../../../base/sanitize.ts'
+import { isRemovable, toLine } from '../../../cluster/changes/baseline/comparisons.ts'
+import { LIST_UNITS, TIDY_STATE } from '../../../cluster/changes/baseline/listing.ts'
+import type { StateDifference } from '../../../cluster/changes/baseline/types.ts'
 import { guestScript } from '../../../cluster/machine.ts'
 import { PRELUDE, runScript } from '../run.ts'
-import type { TrialKind, TrialRun } from '../types.ts'
+import type { PlannedTrialPart, TrialKind, TrialRun } from '../types.ts'
 import { compareNow, expireComparison } from './comparison.ts'
 
 /**
@@ -13,8 +14,10 @@ import { compareNow, expireComparison } from './comparison.ts'
  * to make it again in its place, so a firewall rule has its table and its position.
  */
 const FIND_LINES = String.raw`${TIDY_STATE}
+${LIST_UNITS}
 is_wanted() { printf '%s\n' "$wanted" | grep -qxF -- "$1"; }
 find_lines() {
+  list_units | sort -u | grep -xF -- "$wanted"
   ip -4 route show table all | while read -r line; do ! is_wanted "$(echo "$line" | tidy_routes)" || echo "route $line"; done
   ip -4 rule show | while read -r line; do ! is_wanted "$(echo "$line" | tidy_rules)" || echo "rule pref $line" | sed 's/:[[:space:]]*/ /'; done
   iptables-save | awk '/^[*]/ { table = $0 } /^-A/ { place[table $2]++ } /^-A.*(DROP|REJECT)/ { print table, place[table $2], $0 }' |
@@ -31,6 +34,10 @@ ${FIND_LINES}
 verb=$1 folder=$2; shift 2
 wanted=$(printf '%s\n' "$@")
 apply() {
+  case $1-$2 in
+    del-unit) systemctl disable --now -- "$3"; return ;;
+    add-unit) systemctl enable --now -- "$3"; return
+  esac
   [ "$2" = firewall ] || { ip -4 "$2" "$1" $3; return; }
   printf '%s\n' "$3" | awk -v verb="$1" '{ rule = $0; sub(/^[^ ]* [^ ]* -A [^ ]* /, "", rule)
     print $1; print (verb == "del" ? "-D " $4 : "-I " $4 " " $2), rule; print "COMMIT" }' | iptables-restore -n
@@ -54,23 +61,40 @@ const apply = async (verb: string, run: TrialRun, lines: string[]): Promise<unde
   expireComparison(run)
 }
 
+const quote = (text: string): string => `"${harmless(text, 200)}"`
+
+type Words = Pick<PlannedTrialPart, 'title' | 'button' | 'summary' | 'warnings'>
+
+const describeRemoval = (rules: readonly StateDifference[]): Words => ({
+  title: `Remove ${rules.length > 1 ? 'the rules that block' : 'the rule that blocks'} the network`,
+  button: 'Remove',
+  summary: `Jarvis removes ${someOf(rules.map(({ text }) => quote(text)))}. It changes no file, so the program that has added a rule may add it again.`,
+  warnings: ['If somebody has closed this access on purpose, it is open again afterwards.'],
+})
+
+const describeStop = (unit: string): Words => ({
+  title: `Stop and disable ${unit}`,
+  button: 'Stop',
+  summary: `Jarvis stops ${unit}, and keeps it from starting at boot. Its settings stay.`,
+  warnings: ['If it is a VPN, the traffic of this machine no longer goes through it.'],
+})
+
 /** Its part has the lines of the running state. */
 export const rulesKind: TrialKind<string[]> = {
   async plan(request) {
     const { rules } = request
     if (!rules) return undefined
     const { state } = await compareNow(request)
-    const found = state.filter((one) => isBlocking(one) && rules.includes(toLine(one)))
+    const found = state.filter((one) => isRemovable(one) && rules.includes(toLine(one)))
     if (found.length === 0) return undefined
-    const shown = found.map(({ text }) => `"${harmless(text, 200)}"`)
+    const unit = found.find(({ kind }) => kind === 'unit')
     return {
       part: found.map(toLine),
-      title: `Remove ${found.length > 1 ? 'the rules that block' : 'the rule that blocks'} the network`,
-      button: 'Remove',
-      summary: `Jarvis removes ${someOf(shown)}. It changes no file, so the program that has added a rule may add it again.`,
-      calls: shown.map((one) => `remove ${one}`),
       starts: [],
-      warnings: ['If somebody has closed this access on purpose, it is open again afterwards.'],
+      calls: found.map(
+        ({ kind, text }) => `${kind === 'unit' ? 'disable' : 'remove'} ${quote(text)}`,
+      ),
+      ...(unit ? describeStop(nameOf(unit.text)) : describeRemoval(found)),
     }
   },
   async keep(run, lines) {

@@ -1,8 +1,10 @@
 /** The scripts that gather the former content of differences, and that move folders. The kinds for files and permissions do the rest. */
 import { COMPARE } from '../../../cluster/changes/baseline/compare-script.ts'
+import { HOST_NAME_FILE } from '../../../cluster/changes/baseline/types.ts'
 import { guestScript } from '../../../cluster/machine.ts'
 import { CONTROL_SERVICE } from '../../../cluster/service-control.ts'
 import { FILE_FUNCTIONS } from '../files/scripts.ts'
+import { PRELUDE } from '../run.ts'
 
 /** `unpack SOURCE ARCHIVE` takes the members on its input out of a package or a kept program. */
 const UNPACK = `untar() { tar -x -C "$folder/unpacked" --no-recursion --no-unquote --verbatim-files-from -T "$work/members" "$@"; }
@@ -12,7 +14,7 @@ unpack() (
   file=$(find_deb "$2")
   if [ ! -f "$file" ]; then
     cd "$folder/unpacked" && timeout 300 apt-get -qq -o APT::Sandbox::User=root download "$file" && file=$folder/unpacked/.deb &&
-      find . -maxdepth 1 -name '*_*.deb' -exec mv {} "$file" ';' || exit
+      find . -maxdepth 1 -name '*_*.deb' -exec mv {} "$file" ';' || { echo "$2" >>"$folder/unpacked/.failed"; exit; }
   fi
   dpkg-deb --fsys-tarfile "$file" | untar -f -
 )`
@@ -48,6 +50,7 @@ printf '%s\\n' "$@" | awk -F "$tab" 'FILENAME != "rows" { wanted[$0]; next } $1 
 awk -F "$tab" '$13 ~ /package|program/ && !seen[$14]++ { print $13, $14 }' chosen | while read -r source archive; do
   awk -F "$tab" -v archive="$archive" '$13 != "baseline" && $14 == archive { print $15 }' chosen | unpack "$source" "$archive"
 done
+[ ! -s "$folder/unpacked/.failed" ] || give_up no-download "$(head -n 1 "$folder/unpacked/.failed")"
 failed=$(build) || give_up no-source "$failed"
 rm -rf "$folder/unpacked"
 awk -F "$tab" '$1 == "closed" { print $10, $9, $6, $5, $3 }' chosen >"$folder/permissions" &&
@@ -115,5 +118,13 @@ for top; do
     fi
   done
 done
+echo end`,
+)
+
+/** Only a boot reads that file by itself. */
+export const LOAD_HOST_NAME = guestScript(
+  'baseline-host-name',
+  `${PRELUDE}
+[ ! -s ${HOST_NAME_FILE} ] || hostname -F ${HOST_NAME_FILE}
 echo end`,
 )

@@ -12,6 +12,7 @@ import { missing, suiteNeeding } from '../../../support/requirements.ts'
 
 const test = suiteNeeding('the baseline', process.getuid?.() === 0 ? missing('dpkg') : 'root')
 
+let needed = ''
 let root: ReturnType<typeof openBaselineRoot>
 const sh = (script: string, ...args: string[]): string => root.sh(script, ...args)
 const compare = (since = 0, first = '') =>
@@ -26,7 +27,7 @@ const listGroups = (since = 0): string[] =>
     .sort()
 /** The name of a baseline is its time, so this lets it be older than what a test does next. */
 const take = (age: number, ...starts: string[]): void => {
-  assert.is(sh(TAKE_BASELINE, 'take', ...starts), 'exists\nend\n')
+  assert.is(sh(TAKE_BASELINE, 'take', needed, ...starts), 'exists\nend\n')
   sh(`cd ${BASELINES_IN}; name=$(ls | sort -n | tail -n 1); mv "$name" $((name - ${age}))`)
 }
 const describeDisk = (): string =>
@@ -51,6 +52,7 @@ const listRule = (work: Promise<unknown>) =>
   )
 
 test.before.each(() => {
+  needed = ''
   root = openBaselineRoot()
   root.install('1')
   sh(`umask 022; mkdir -p /srv/data/old /srv/site/1 /srv/site/2; ln -s 1 /srv/site/current
@@ -163,6 +165,32 @@ test('a link does not come back without its file', () => {
   assert.equal(listGroups(), ['deleted /etc/live 2 lacking', 'deleted /etc/private 2 lacking'])
 })
 
+test('a key that a service needs returns with its link, unless it has been renewed', async () => {
+  sh('mkdir /etc/live; ln -s ../private/key /etc/live/key; chmod 600 /etc/private/key')
+  sh(`rm -r ${BASELINES_IN}`)
+  needed = '/etc/private/key\n/etc/gone'
+  take(50)
+  assert.is(sh(`find ${BASELINES_IN} -perm /077`), '')
+  assert.is(sh(`gzip -dc ${BASELINES_IN}/*/etc.tar.gz | grep -ac 'key Quince7Jam'`), '0\n')
+  const sound = describeDisk()
+  sh('echo Medlar8Jam >/etc/private/key')
+  assert.equal(listGroups(), [])
+  sh('rm -r /etc/live /etc/private')
+  const { part } = await plan('/etc/live', '/etc/private')
+  await baselineKind.keep(run, part)
+  await baselineKind.change(run, part)
+  assert.is(describeDisk(), sound)
+})
+
+test('a link with another target is told from a changed file', () => {
+  sh('ln -sfn 2 /srv/site/current; : >/etc/shop.conf')
+  const links = compare()!.files.filter(({ isLink }) => isLink)
+  assert.equal(
+    links.map(({ path, movedTo }) => [path, movedTo]),
+    [['/srv/site/current', undefined]],
+  )
+})
+
 test('a new release beside a deleted one is no move, and a folder that has become a link is not lost', () => {
   sh(`cp -a /srv/data /srv/data-2; echo 2 >/srv/data-2/db; rm -r /srv/data
     mv /opt/shop/pages /tmp/pages; ln -s /tmp/pages /opt/shop/pages`)
@@ -179,7 +207,7 @@ test('a folder in use has not moved because one of its files was archived', () =
   sh(
     `rm -r ${BASELINES_IN}; mkdir /srv/live; seq 9 >/srv/live/db; seq 5 >/srv/live/export; sleep 1`,
   )
-  sh(TAKE_BASELINE, 'take')
+  sh(TAKE_BASELINE, 'take', '')
   sh('sleep 1; echo 10 >>/srv/live/db; mkdir /srv/archive; mv /srv/live/export /srv/archive')
   assert.equal(listGroups(), ['deleted /srv/live/export 1 lacking'])
 })
@@ -274,7 +302,7 @@ test('a folder with too many files is left out, and the rest is still compared',
 test('a baseline that is damaged or missing gives no result, and a full disk still gives one', () => {
   sh('rm /opt/shop/shop; cat /dev/zero >/tmp/fill')
   assert.equal(listGroups(), ['deleted /opt/shop/shop 1'])
-  assert.is(sh(TAKE_BASELINE, 'take'), 'exists\nend\n')
+  assert.is(sh(TAKE_BASELINE, 'take', ''), 'exists\nend\n')
   sh(`truncate -s -20 ${BASELINES_IN}/*/files.gz`)
   assert.is(compare(), undefined)
   sh(`rm -r ${BASELINES_IN}/*`)

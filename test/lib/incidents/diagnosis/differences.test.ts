@@ -4,6 +4,7 @@ import { hours } from '../../../../lib/base/clock.ts'
 import { joinDifferences } from '../../../../lib/incidents/diagnosis/suspects/differences.ts'
 import {
   describeStateDifferences,
+  isOfDocker,
   selectStateDifferences,
 } from '../../../../lib/incidents/diagnosis/suspects/running-state.ts'
 import { decideStep } from '../../../../lib/incidents/repairs/decide.ts'
@@ -91,6 +92,58 @@ test('data that an update has moved is not moved back', () => {
   const update = { kind: 'image', subject: 'shop', naming: 0, isOwn: true, at: NOW, earliest: NOW }
   const moved = differ('moved', '/var/lib/shop/v1', { movedTo: '/var/lib/shop/v2' })
   assert.equal(join([moved], { failsInside: true }, [update]), ['image shop 0 own'])
+})
+
+test('a link to another revision and a new host name are suspects of a service that fails', () => {
+  const link = differ('changed', '/snap/shop/current', { isLink: true })
+  const name = differ('changed', '/etc/hostname')
+  const state = [{ kind: 'host-name', text: 'missing-variable', isNew: true }]
+  assert.equal(join([link, name]), [])
+  assert.equal(join([link, name], { failsInside: true }), ['difference /snap/shop/current 0 other'])
+  assert.equal(join([name], { failsInside: true, state }), ['difference /etc/hostname 0 other'])
+  assert.equal(join([link, name], { state, error: 'node "missing-variable" is forbidden' }), [
+    'difference /etc/hostname 2 own',
+  ])
+})
+
+test('a new unit is named only together with the tunnel that has taken a route', () => {
+  const select = (...lines) =>
+    selectStateDifferences(
+      {
+        state: lines.map(([kind, text]) => ({ kind, text, isNew: true })),
+        networks: ['10.88.3.4/16'],
+      },
+      { diagnosis: { cause: 'blocked' }, ports: [80], paths: [] },
+    ).map(({ text }) => text)
+  const [route, address] = [
+    ['route', '10.88.0.0/17 dev wg0'],
+    ['address', '192.168.100.1/24 wg0'],
+  ]
+  const [noise, tunnel] = ['quince.service', 'wg-quick@wg0.service'].map((one) => ['unit', one])
+  assert.equal(select(route, address, noise, tunnel), [tunnel[1], route[1]])
+  assert.equal(select(route, address, ['unit', 'vpn.service']), ['vpn.service', route[1]])
+  assert.equal(select(route, address, noise, ['unit', 'vpn.service']), [route[1]])
+  assert.equal(select(['route', '10.88.0.0/17 via 10.88.0.9 dev eth0'], noise).length, 1)
+  assert.equal(select(address, tunnel), [])
+})
+
+test('Docker is restarted for its own network, and the guest is rebooted for any other', () => {
+  const decide = (text) => {
+    const diagnosis = { reason: 'works-inside', cause: 'blocked', service: { kind: 'container' } }
+    const [found] = selectStateDifferences(
+      { state: [text], networks: [] },
+      { diagnosis, ports: [] },
+    )
+    const outage = { checks: ['web'], diagnoses: [diagnosis], hasDrifted: true }
+    outage.isOfDocker = isOfDocker(found)
+    return ['application', 'docker', 'reboot'].filter(
+      (step) => decideStep(step, { now: NOW, outage }).when === 'click',
+    )
+  }
+  const lose = (kind, text) => decide({ kind, text, isNew: false })
+  assert.equal(lose('address', '172.17.0.1/16 docker0'), ['docker', 'reboot'])
+  assert.equal(lose('firewall', '-A DOCKER ! -i docker0 -o docker0 -j DROP'), ['docker', 'reboot'])
+  assert.equal(lose('address', '10.88.3.4/16 eth0'), ['reboot'])
 })
 
 test('only the rules and routes that can cut the service off are named', () => {
