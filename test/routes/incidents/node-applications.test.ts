@@ -200,7 +200,7 @@ test('an override for the node also holds for its applications', async () => {
 
 test('the repair of an application is no repair of a sick Proxmox', async () => {
   const { stage, node, llama, look, actions } = await openNode(['checkup'])
-  stage.world.setService(node, 'pvescheduler', false)
+  stage.world.setService(node, 'qmeventd', false)
   const findSick = () => stage.incidents.active().find(({ kind }) => kind === 'node.sick')
   await stage.pass(minutes(13), findSick)
   llama.state = 'failed'

@@ -115,6 +115,18 @@ test('a node that was shut down and boots with a wrong host name is repaired by 
   assert.is(stage.cluster.guest(303).condition, 'running')
 })
 
+test('a pvescheduler that has ended is started without a click, unlike any other service', async () => {
+  const { stage, findSick, set } = await openWith(1, { safety: { level: 3 } })
+  const listStarted = () => stage.tools.since(0).map(({ args }) => args.service)
+  set('pvescheduler', false)
+  await stage.pass(minutes(15), () => listStarted().length > 0)
+  assert.ok(await stage.pass(minutes(3), () => !findSick()))
+  set('qmeventd', false)
+  await stage.pass(minutes(15), findSick)
+  await stage.pass(minutes(3))
+  assert.equal([listStarted(), findSick().step.button.text], [['pvescheduler'], 'Start qmeventd'])
+})
+
 test('Proxmox does not work again while the guests that its boot has skipped are off', async () => {
   const { stage, node, findSick, listSubjects, press, set } = await openWith(1)
   const units = ['pve-cluster', 'pvestatd', 'pvescheduler']
@@ -368,10 +380,10 @@ test('the check of a VM that Proxmox cannot see joins the sick node, and then on
 
 test('Proxmox does not work again while it cannot save, and one button restarts pve-cluster', async () => {
   const { stage, node, findSick, listSubjects, press, set } = await openWith(1)
-  set('pvescheduler', false)
+  set('qmeventd', false)
   await stage.pass(minutes(15), () => listSubjects().length > 0)
   node.services.find(({ name }) => name === 'pve-cluster').isUnwritable = true
-  set('pvescheduler', true)
+  set('qmeventd', true)
   await stage.pass(minutes(5))
   assert.not.match(listSubjects().join(), 'Resolved')
   assert.match(findSick().says, 'pve-cluster cannot save any setting')
