@@ -9,6 +9,7 @@ import { isKeyOf, parseKey } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { API_URLS } from '../../cluster/probes/checkup/script.ts'
 import { isInside, isStrong, listSuspects, type Suspect } from '../diagnosis/record.ts'
+import { lacksStorage } from '../diagnosis/suspects/node.ts'
 import { describePastCause, nameWayBack } from '../diagnosis/suspects/words.ts'
 import type { Finding } from '../problems/types.ts'
 import { nodeOf, type Repair, type RepairScene, type RepairStep, vmidOf } from './repair.ts'
@@ -60,7 +61,8 @@ const findNodeChange = (
         !spentSteps.some(({ args: { cluster: _, ...args } }) => isDeepStrictEqual(args, onNode)),
     )
   // Packages change every week, so a changed setting or an error that names a device says more.
-  const hasOtherClue = problem.failedStart?.subject || listSuspects(problem)[0]?.settings
+  const hasOtherClue =
+    (problem.failedStart?.subject && !lacksStorage(problem)) || listSuspects(problem)[0]?.settings
   const isLikeliest = (one: Suspect): boolean =>
     isStrong(one) && one === left[0] && !(one.kind === 'packages' && hasOtherClue)
   const mayGuess = tried.length > 0 && (problem.failedStart || isKeyOf('node', problem.object))

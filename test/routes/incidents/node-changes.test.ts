@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import { setAilment } from '../../../lab/world/ailments.ts'
 import { writeFile } from '../../../lab/world/files.ts'
 import { insideOf, systemOf } from '../../../lab/world/insides.ts'
-import { minutes, seconds, sleep } from '../../../lib/base/clock.ts'
+import { hours, minutes, seconds, sleep } from '../../../lib/base/clock.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import { person } from '../../support/actions.ts'
 import { openChecked } from '../../support/checked-stage.ts'
@@ -207,6 +207,37 @@ for (const takesS of [4, 300])
     await power('guest_start')
     await until(() => alerts().length > 0, minutes(1))
     assert.match(alerts()[0].text, 'Go back to lxc-pve 0.9')
+  })
+
+for (const [name, ago, isNamed, isOffered] of [
+  ['libpve-storage-perl', 0, true, true],
+  ['vim', 0, true, false],
+  ['libpve-storage-perl', hours(3), false, false],
+])
+  test(`an upgrade of ${name} ${ago / hours(1)} hours before a storage goes away is ${isOffered ? 'offered' : 'not offered'}`, async () => {
+    const { stage, until } = await openNode()
+    const storage = stage.world.storage('usb-storage')
+    const [node] = stage.cluster
+      .snapshot()
+      .storages.find((one) => one.storage === storage.name).nodes
+    const look = () => stage.sites.home.insides.look(`node/${node}`)
+    await look()
+    const system = systemOf(stage.world.node(node))
+    system.data = {
+      ...system.data,
+      upgrades: [{ name, from: '0.9', to: '1.0', at: stage.clock.now() }],
+    }
+    await look()
+    await stage.skip(ago)
+    await stage.pass(minutes(1))
+    storage.unpluggedAt = stage.world.now()
+    const findAway = () => stage.incidents.problems().find(({ kind }) => kind === 'storage.away')
+    await until(() => findAway()?.step, minutes(15))
+    await stage.pass(minutes(1))
+    await until(() => stage.jobs.open().length === 0, minutes(15))
+    const { words, step } = findAway()
+    assert.is(words?.changed?.includes(name) ?? false, isNamed)
+    assert.is(step.button?.text === `Go back to ${name} 0.9 on ${node}`, isOffered)
   })
 
 test('the alert of a mount that fails again waits for the survey that finds the edit of fstab', async () => {

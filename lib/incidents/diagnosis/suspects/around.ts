@@ -7,7 +7,7 @@ import { findGuest } from '../../../cluster/state/find-guest.ts'
 import type { GuestState } from '../../../cluster/state/types.ts'
 import { listDiagnoses, type Suspect } from '../record.ts'
 import type { OutageScene } from '../scene.ts'
-import { listNodeSuspects } from './node.ts'
+import { lacksStorage, listNodeSuspects } from './node.ts'
 import { findRawEdit } from './node-files.ts'
 import { rankSuspects } from './rank.ts'
 import { isStartExplained, listSettingSuspects, type Timeline } from './settings.ts'
@@ -90,7 +90,8 @@ export const listSuspectsAround = (problem: FailingProblem, scene: OutageScene):
   const edit = raw && findRawEdit(place.changes, guest!.vmid, timeline)
   if (edit) raw.onNode = { node, changes: [edit.change.id], path: edit.item.path }
   const ofNode = listNodeSuspects(place, problem, timeline)
-  // A bridge or a storage goes missing by an edit, and hardly by an update.
-  const isExplained = isStartExplained(problem) || rankSuspects(settings)[0]?.isCause
+  // A bridge or a volume goes missing by an edit, and hardly by an update.
+  const isExplained =
+    (isStartExplained(problem) && !lacksStorage(problem)) || rankSuspects(settings)[0]?.isCause
   return [...settings, ...ofNode.filter((one) => !isExplained || one.kind === 'files')]
 }

@@ -1,6 +1,6 @@
 /** Finds the update of a node, or the edit of its files, that a failure on it has followed. Pure. */
 
-import { days } from '../../../base/clock.ts'
+import { days, hours } from '../../../base/clock.ts'
 import { keyOf } from '../../../base/keys.ts'
 import { nameOf } from '../../../base/sanitize.ts'
 import type { FileCopies } from '../../../cluster/changes/copies.ts'
@@ -20,7 +20,11 @@ const PACKAGES = {
   qemu: /^(?:pve-qemu|qemu-server|pve-edk2|swtpm$)/,
   node: /^(?:pve-|libpve-|proxmox-widget|corosync$|ifupdown2$|systemd$|zfsutils)/,
 }
-const ONLY_BY_FILES = ['task.failed', 'storage.away']
+/** Proxmox reads its storages through these. Any other package of the same minutes is named, but not blamed. */
+const OF_STORAGES =
+  /^(?:libpve-storage|zfsutils|lvm2$|open-iscsi$|nfs-common$|cifs-utils$|ceph-common$)/
+/** Proxmox polls each storage, so an update shows soon there, unless it takes long itself. */
+const STORAGE_SHOWS_MS = hours(1)
 /** A bad kernel may take hours to freeze a VM or a network card. */
 const SHOWS_MS = days(1)
 
@@ -49,6 +53,12 @@ const findBegin = (
   const begin = isFirstStart ? (goodStartAt ?? failedAt - UNPROVED_MS) : workedAt
   return mayShowLate ? Math.min(begin, failedAt - SHOWS_MS) : begin
 }
+
+export const lacksStorage = ({
+  kind,
+  failedStart,
+}: Pick<FailingProblem, 'failedStart'> & { kind?: string }): boolean =>
+  kind === 'storage.away' || /^storage-(?!full)/.test(failedStart?.code ?? '')
 
 export const listNodeSuspects = (
   { node, guest, changes, copies }: FailureLocation,
@@ -88,10 +98,11 @@ export const listNodeSuspects = (
       canRevert: canRevertFile(item, copies),
     })
   })
-  if (problem.files || ONLY_BY_FILES.includes(problem.kind)) return suspects
+  if (problem.files || problem.kind === 'task.failed') return suspects
+  const isOfStorage = lacksStorage(problem)
   const boot = changes.find(isNewKernel)
   const { before = '', after = '' } = (boot?.items[0] as PackageChange | undefined) ?? {}
-  if (boot && open.includes(boot) && isNewerKernel(after, before))
+  if (boot && !isOfStorage && open.includes(boot) && isNewerKernel(after, before))
     suspects.push(suspect(boot, 'the kernel', { before, after }))
   // An application on the node does not run on the packages of Proxmox.
   if (!guest && problem.outage?.diagnoses.length) return suspects
@@ -99,13 +110,18 @@ export const listNodeSuspects = (
   for (const { change: last, item } of listStandingItems<PackageChange>(runs)) {
     const { name, before, after } = item
     if (!open.includes(last) || !before || before === after) continue
-    if (!PACKAGES[guest?.kind ?? 'node'].test(name)) continue
+    const fits = isOfStorage
+      ? last.latest > timeline.failedAt - STORAGE_SHOWS_MS
+      : PACKAGES[guest?.kind ?? 'node'].test(name)
+    if (!fits) continue
     // Jarvis installs the newer version again if the former one has not helped.
     const change = open.findLast((one) => hasStep(one, item))!
     const onNode = { node, changes: [change.id], packages: [name] }
     const what: Partial<Suspect> = { before, after, onNode, canRevert: true }
     // The services of Proxmox load their Perl modules only when they start.
     if (problem.proxmoxFaults?.some(({ cannotLoad }) => cannotLoad)) what.evidence = 'first-start'
+    if (isOfStorage && OF_STORAGES.test(name)) what.evidence = 'first-start'
+    else if (isOfStorage) Object.assign(what, { evidence: 'nearby', canRevert: false })
     suspects.push(suspect(change, name, what))
   }
   return suspects
