@@ -5,6 +5,7 @@ import { isRemovable, toLine } from '../../../cluster/changes/baseline/compariso
 import { findMachine } from '../../../cluster/state/machines.ts'
 import { isListedIn } from '../../diagnosis/evidence/groups.ts'
 import { isSameService } from '../../diagnosis/evidence/target.ts'
+import { describePast } from '../../diagnosis/reasons.ts'
 import { isStrong, listDiagnoses, listSuspects } from '../../diagnosis/record.ts'
 import { findPassedAt } from '../../diagnosis/suspects/inside.ts'
 import {
@@ -45,6 +46,11 @@ export const withRunningState = (problem: Problem, scene: Scene): Problem => {
   const bootedAt = scene.now - seconds(findMachine(scene.snapshot, object)?.uptime ?? 0)
   const hasDrifted = bootedAt < findPassedAt(problem, scene) && mayEndWithBoot(differences)
   const changed = describeStateDifferences(differences)
+  // A recent update is only a guess at why a service does not answer.
+  const ofGuess = diagnosis.reason === 'just-updated' && {
+    why: [],
+    past: describePast('fails-inside'),
+  }
   return {
     ...problem,
     outage: {
@@ -53,7 +59,7 @@ export const withRunningState = (problem: Problem, scene: Scene): Problem => {
       isOfDocker: differences.every(isOfDocker),
       blockedBy: differences.filter(isRemovable).map(toLine),
     },
-    words: { ...problem.words, changed },
+    words: { ...problem.words, ...ofGuess, changed },
     evidence: [...problem.evidence, pageLine('What differs', changed)],
   }
 }
