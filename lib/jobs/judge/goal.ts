@@ -58,7 +58,11 @@ type Repaired = {
 }
 
 /** Plans by what Jarvis has last seen. Without services, the goal is that of the failing checks. */
-export const planGoal = (site: JobSite, ref: Machine, repaired: Repaired): Required<Goal> => {
+export const planGoal = (
+  site: JobSite,
+  ref: Machine,
+  repaired: Repaired,
+): Goal & Required<Pick<Goal, 'rest'>> => {
   const { services, meant = services, failing, wasDown, onlyRestarts } = repaired
   const inside = site.insideOf(machineKey(ref))
   const all = site.allChecks().filter(runsOnRequest)
