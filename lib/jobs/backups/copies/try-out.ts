@@ -43,7 +43,7 @@ export class FailedChecks extends AppError {
   constructor(text: string, checks: readonly string[], blamesBackup = true) {
     super('failed', text, {
       code: blamesBackup ? 'bad-backup' : undefined,
-      next: 'A service that needs the network cannot work in the copy: leave its check out with skip.',
+      next: 'The copy has no network. If that service needs another machine, leave its check out with skip. Otherwise, use another backup.',
     })
     this.checks = checks
   }
