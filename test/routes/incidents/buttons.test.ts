@@ -174,6 +174,13 @@ const stalledContainer: Cause = ({ world: { docker } }) => {
   docker.restart(model)
   stall(application, model)
 }
+/** Only the third restart helps. */
+const stubbornContainer: Cause = ({ world: { docker } }) => {
+  const server = docker.find('immich-immich-server-1')
+  let failures = 3
+  server.onStart = () => failures-- > 0 && Object.assign(server, { conduct: { answers: 500 } })
+  server.onStart()
+}
 const hungContainer: Cause = async ({ checks, world, pass }) => {
   const http = `http://${world.guest(103)!.net.ip}:3000/`
   const definition = checkShape.parse({
@@ -445,6 +452,17 @@ const groups: Record<string, Case[]> = {
       'restart-needed-service',
       ['guest_docker_restart'],
     ),
+  ],
+  'the ladder': [
+    {
+      kind: 'check.down',
+      cause: all(checkedPage(103, 2283), pause(minutes(1)), stubbornContainer),
+      runs: {
+        'restart-checked-service': ['guest_docker_restart'],
+        'restart-application': ['application_restart'],
+        'restart-docker': ['application_restart'],
+      },
+    },
   ],
   'virtual machines without a check': [
     runs(
@@ -827,9 +845,11 @@ for (const [name, cases] of Object.entries(groups))
       prepare(world) {
         if (name === 'services after a boot') insideOf(world.guest(303)).units[0].isDisabled = true
       },
+      hasApplications: name === 'the ladder',
       hasFiles:
         name.startsWith('a changed node') ||
         name === 'Home Assistant OS' ||
+        name === 'the ladder' ||
         name === 'services after a change by hand',
       // A stalled backup shows only in two readings of this probe.
       probes:
