@@ -154,6 +154,10 @@ export const createPlanner = (
     return holdBackLosses(offered, [
       ...refusals
         .filter(({ code, isGone }) => !isGone && code !== 'nothing-to-mend')
+        // The reboot that follows does all that these restarts would.
+        .filter(
+          ({ plan: { runbook } }) => runbook.does !== 'application' && runbook.does !== 'docker',
+        )
         .map((one) => one.plan),
       ...listJustRefused(attempts, refusals).map(
         (one) => plans.find((it) => isAttemptOf(one, it)) ?? {},

@@ -38,9 +38,10 @@ const LIST_LOADED = String.raw`list_loaded() {
 /** Of the files that not every user may read, only those among `$needed` are copied. */
 const COPY_ETC = `copy_etc() {
   {
-    printf '%s\\n' "$needed" | grep ^/etc/ | xargs -rd '\\n' -I {} find {} -maxdepth 0 -type f -size -256k -printf '%k %p\\n'
+    gzip -dc files.gz | needed=$needed awk -F "$tab" 'BEGIN { split(ENVIRON["needed"], paths, "\\n"); for (i in paths) wanted[paths[i]] }
+      $1 in wanted && $2 == "f" && $5 < 2 ^ 18 { print int($5 / 1024) + 1, $1 }'
     find /etc -xdev ! -perm -004 -prune -o -name '*[[:cntrl:]]*' -prune -o -type f -size -256k -printf '%k %p\\n'
-  } | sed 's, /, ,' | awk '!seen[$0]++' |
+  } | sed 's, /, ,' | awk '!seen[substr($0, length($1) + 1)]++' |
     awk '(sum += $1) < ${MOST_COPIED_KIB}' | cut -d ' ' -f 2- |
     tar -C / -c -I 'gzip -1' -f "$PWD/etc.tar.gz" --numeric-owner --no-unquote --verbatim-files-from -T -
   [ $? -le 1 ]

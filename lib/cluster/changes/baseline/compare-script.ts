@@ -73,8 +73,7 @@ END {
  * Adds `SOURCE ARCHIVE MEMBER SUM` to each row. A copy counts if it has the size and time that the baseline has.
  * Of a package, only its checksums tell what is right, because it may have been upgraded since.
  * Other files change while their application works, so only code that has shrunk counts as changed there.
- * A key that was replaced has been renewed, and must not come back. A link is of no use without its file.
- * A file that another user has owned may be his program, so it gets no bit setuid.
+ * A link is of no use without its file. A file that another user has owned may be his program, so it gets no bit setuid.
  */
 const FIND_SOURCES = String.raw`${PATHS}
 function named(path) { return path in wanted ? path : "/usr" path in wanted ? "/usr" path : "" }
@@ -99,7 +98,6 @@ END {
   for (row = 1; row <= count; row++) {
     $0 = rows[row]
     if ($1 == "changed" && ($4 == "l" ? $3 in listed : !($3 in packed || $3 in copied || ($11 < $7 && ($3 in is_code || $3 in loaded))))) continue
-    if ($1 == "changed" && $3 in copied && $5 !~ /[4-7]$/ && $11 > $7 / 2) continue
     if ($1 == "deleted" && $4 == "l" && follow($3, $7) in deleted && !has_source(follow($3, $7))) print $0, "none"
     else if ($1 == "closed" && $4 == "f" && length($5) > 3 && $6 != $10) print $0, "none"
     else if ($1 == "moved" || $1 == "closed" || $4 != "f") print $0, "baseline", listed[$3]
@@ -130,12 +128,18 @@ const MERGE_ACCOUNTS = `merge_accounts() {
   done
 }`
 
-/** A file whose content is still right has only been touched or upgraded. Those that have shrunk are read first. */
+/**
+ * A file whose content is still right has only been touched or upgraded. Those that have shrunk are read first.
+ * A private file counts only if it has lost its end, because a renewed key must not come back.
+ */
 const DROP_SOUND = String.raw`drop_sound() {
   awk -F "$tab" '$1 == "changed" && $13 == "package" { print $11 < $7 ? 0 : 1, $16 "  " $3 }' sourced | sort | cut -c 3- >sums
   awk -F "$tab" '$1 == "changed" && $13 == "copy" { print "copy" $3 }' sourced | xargs -rd '\n' md5sum | sed 's,  copy,  ,' | cat - sums |
     $limit stdbuf -oL md5sum -c --quiet | sed -n 's/: FAILED$//p' >unlike
-  awk -F "$tab" 'FILENAME == "unlike" { unlike[$0]; next } $1 != "changed" || $13 !~ /package|copy/ || $3 in unlike' unlike sourced
+  awk -F "$tab" '$1 == "changed" && $13 == "copy" && $5 !~ /[4-7]$/ { print $11, $3 }' sourced |
+    while read -r size path; do cmp -sn "$size" "copy$path" "$path" || printf '%s\n' "$path"; done >renewed
+  awk -F "$tab" 'FILENAME == "unlike" { unlike[$0]; next } FILENAME == "renewed" { delete unlike[$0]; next }
+    $1 != "changed" || $13 !~ /package|copy/ || $3 in unlike' unlike renewed sourced
 }`
 
 /** A folder that still holds files can give way only if it and all of them are newer than the baseline. */
