@@ -4,6 +4,7 @@ import { seconds } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
 import { bytes, percent } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
+import { paths } from '../../base/urls.ts'
 import { describePlace } from '../../cluster/machine.ts'
 import { defineReadOnlyTool } from '../define-tool.ts'
 import { DOCKER } from './docker.ts'
@@ -50,6 +51,16 @@ export const guestDockerStats = defineReadOnlyTool({
     tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the load of containers' },
     taint: 'if suspicious',
   },
+  asked: [
+    {
+      title: 'Load of Docker containers',
+      words: 'docker_stats',
+      claims: /\b(which|what) (docker )?containers? (in|on|of) \S+ (uses?|takes?|eats?)\b/,
+      of: ['guest'],
+      page: paths.guests(),
+      tainted: true,
+    },
+  ],
   input: () => machineInput({}),
   async read(context, { vmid, node }) {
     const { label, ref, run } = await reachMachine(context, { vmid, node })

@@ -186,16 +186,6 @@ export const insideLookups = (app: BeforeChat): Lookup[] => {
       },
     },
     {
-      title: 'Load of Docker containers',
-      words: 'docker_stats',
-      claims: /\b(which|what) (docker )?containers? (in|on|of) \S+ (uses?|takes?|eats?)\b/,
-      page: paths.guests(),
-      covers: ['guest_docker_stats'],
-      tainted: true,
-      guest: (asked, { site, vmid }) =>
-        call(asked, 'guest_docker_stats', { vmid, ...siteArgument(asked.snapshot, site) }),
-    },
-    {
       title: 'Ports',
       words: 'port listening listen url',
       beside: 'open running',

@@ -115,6 +115,12 @@ test('every tool that is not hidden has a topic or an order', ({ jarvis }) => {
   )
 })
 
+test('the load of containers is the text of its tool, and taints', async ({ jarvis }) => {
+  const load = answerTo(jarvis, 'which container in 103 uses the most memory')!
+  assert.ok(load.tainted)
+  assert.match(await load.read!(), /^```\n\S+: .* of a core/)
+})
+
 test('containers are found by name, and their log taints', async ({ jarvis }) => {
   assert.match(
     answerTo(jarvis, 'cant reach grafana')!.text,
