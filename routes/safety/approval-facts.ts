@@ -52,7 +52,6 @@ export const factsOf = (app: ApprovalContext, a: Approval): CardFacts => {
     exact: `${a.tool} ${oneLine(a.args)}`,
     calls: (plan.calls ?? []).map((call) => shown(call)),
     showsCalls: plan.showsCalls === true,
-    showsDetails: plan.isHarmless === undefined,
     listings: (plan.listings ?? []).map(shownListing),
     expected: said(plan.expected),
     undo: undoWords(plan.undo),

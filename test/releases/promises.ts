@@ -28,7 +28,7 @@ const RENAMED: Record<string, string> = {
 const renamed = <T>(name: T): T | string => RENAMED[String(name)] ?? name
 
 /** Migrations add fields to the JSON in these columns, or fill them if they are empty. */
-const EXTENDED = ['evidence', 'words', 'outage', 'ending', 'facts']
+const EXTENDED = ['evidence', 'words', 'outage', 'ending', 'facts', 'plan']
 
 const isPartOf = (before: unknown, now: unknown): boolean =>
   typeof before === 'object' && before !== null

@@ -44,8 +44,6 @@ export type CardFacts = {
   /** The API calls or commands that will run. */
   calls: string[]
   showsCalls: boolean
-  /** A plan of an earlier release has its warnings and commands among the details. */
-  showsDetails: boolean
   /** Differences and scripts. */
   listings: Listing[]
   expected: string | undefined
@@ -229,7 +227,7 @@ const rowsOf = (f: CardFacts): Html => {
 
 export const detailsOf = (f: CardFacts): Html => {
   const listings = trailing(f).filter(({ isDetail }) => isDetail)
-  return html`<details class="technical"${f.showsDetails ? ' open' : ''}><summary>Details</summary>
+  return html`<details class="technical"><summary>Details</summary>
 ${f.showsWhy ? '' : whyOf(f)}${listings.map(listingFigure)}
 <dl>${detailRows(f).map(pair)}${f.showsCalls ? '' : callsOf(f)}${pair(['Request', html`<code>${f.exact}</code>`])}</dl>
 <p class="note">Jarvis repeats the pre-checks first. If the plan has changed, nothing runs.</p></details>`

@@ -41,16 +41,9 @@ export const readingOf = ({
   return { settings, hashes }
 }
 
-const isRawLine = (key: string): boolean => key.startsWith('lxc.')
-
-/** Earlier releases stored only that a container has raw lines. */
-const lacksRawKeys = ({ settings }: HashedSettings): boolean =>
-  'lxc' in settings && !Object.keys(settings).some(isRawLine)
-
 /** Without the earlier hashes, a hidden value counts as changed only if it was added or removed. */
 export const changedSettings = (was: HashedSettings, is: HashedSettings): SettingChange[] =>
   Object.keys({ ...was.settings, ...is.settings })
-    .filter((key) => !(isRawLine(key) && lacksRawKeys(was)))
     .sort()
     .flatMap((key): SettingChange[] => {
       const [before, after] = [was.settings[key], is.settings[key]]

@@ -139,8 +139,6 @@ const whyMoot = (watched: Watched, job: Job): string | undefined => {
   if (itsSite !== undefined && !sites.find(itsSite)) return 'its site was removed'
   if (kind === 'environment' && environments?.list().every(({ name }) => name !== ref))
     return 'its environment is gone'
-  // Release 0.3.0 has stored failed investigations as jobs that need attention.
-  if (kind === 'incident') return 'its incident tells of it'
   if (watched.probations.all().some((one) => one.job === job.id && one.hasRecovered))
     return 'all that worked before the update works again'
   if (isWithin(job.endedAt ?? 0, LIST_LAG_MS, clock.now())) return undefined

@@ -164,12 +164,12 @@ test('what a way back loses is told in minutes at first', () => {
   ])
 })
 
-test('an override stays red, and a plan of an earlier release stays red and unfolded', async () => {
+test('an override stays red, and a plan of an earlier release stays red', async () => {
   const request = await requestFor('backup_test_schedule', { everyDays: 3 })
   assert.equal([request.tier, riskOf(request)], ['RED', 'LOW'])
   assert.is(riskOf({ ...request, rule: 'settings' }), 'RED')
-  const old = factsFor({ ...request, plan: { checked: ['CAREFUL, nothing runs'] } })
-  assert.match(htmlOf(old), /High risk.*<details class="technical" open>.*CAREFUL/s)
+  const old = factsFor({ ...request, plan: {} })
+  assert.match(htmlOf(old), 'High risk')
 })
 
 test.run()

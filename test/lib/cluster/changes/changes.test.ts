@@ -95,9 +95,8 @@ history('of a value that may be a secret, only the change is stored', (t) => {
   assert.not.match(JSON.stringify(stored), 'hunter2')
 })
 
-history('a raw line is recorded by its key, and is not new after an upgrade', (t) => {
+history('a raw line is recorded by its key', (t) => {
   const idmap = ['lxc.idmap', 'u 0 100000 65536']
-  start(t).read({ lxc: [] })
   const { read, all } = start(t)
   read({ lxc: [idmap] })
   assert.equal(all(), [])
