@@ -2,6 +2,7 @@
 import { harmless } from '../../base/sanitize.ts'
 import { isOfProxmox } from '../../cluster/inside/node-units.ts'
 import { guestScript } from '../../cluster/machine.ts'
+import { CONTROL_SERVICE } from '../../cluster/service-control.ts'
 import { runAt, type SpaceSite } from './disk.ts'
 import { DONE, FILE_SYSTEM } from './scripts.ts'
 import type { Disk, SpaceItem, SpaceOffer } from './types.ts'
@@ -41,6 +42,7 @@ const LIST = guestScript('space-logs', `${FIND}\ngrowing\n${DONE}`)
 export const EMPTY_LOG = guestScript(
   'space-empty-log',
   `${FIND}
+${CONTROL_SERVICE}
 open=$(growing | awk -v inode="$2" -v unit="$3" '$2 == inode && $3 == unit { print $4; exit }')
 if [ -z "$open" ] || ! command exec 3>>"$open" || [ "$(stat -L -c '%d %i' /proc/self/fd/3)" != "$device $2" ]; then
   echo 'The service no longer writes much to that log' >&2; exit 1
@@ -49,7 +51,7 @@ kept=$(tail -c 65536 /proc/self/fd/3 | tail -n ${KEPT_LINES})
 : >/proc/self/fd/3
 printf '%s\\n' "$kept" >&3
 exec 3>&-
-systemctl restart "$3" || { echo 'The log is emptied, but its service did not restart' >&2; exit 1; }
+control restart "unit:$3" || { echo 'The log is emptied, but its service did not restart' >&2; exit 1; }
 ${DONE}`,
 )
 
