@@ -4,7 +4,7 @@
  * repeated.
  */
 import { AppError } from '../../base/errors.ts'
-import { type Piece, toPiece } from '../../cluster/detach.ts'
+import { DETACH, type Piece, toPiece } from '../../cluster/detach.ts'
 import type { ExecResult } from '../../cluster/ssh/exec.ts'
 import type { Ssh } from '../../cluster/ssh/ssh.ts'
 
@@ -173,6 +173,7 @@ setsid -w sh -c 'echo $$ >"$0/pid"; exec sh "$0/start"' "$0" <"$0/in" >>"$0/out"
 echo $? >"$0/rc.new" && mv "$0/rc.new" "$0/rc"
 rm -f "$0/mcp"; kill $keeper`
 
+/** It cannot use `detach`, whose process ignores SIGINT, because that signal stops an agent. */
 const START = `[ ! -e "$d/lock" ] || exit 0
 rm -f "$d/in"; mkfifo "$d/in" && : >"$d/out" || exit 1
 exec 8>"$d/lock"; flock 8
@@ -190,7 +191,7 @@ const END_GROUP = `end() { [ -e "$0/lock" ] && [ ! -e "$0/rc" ] && ! flock -n "$
 p=$(cat "$0/pid") && [ "$p" -gt 1 ] || exit 0`
 
 const inBackground = (script: string) =>
-  `setsid -f sh -c ${quoted(`${END_GROUP}\n${script}`)} "$d" </dev/null >/dev/null 2>&1`
+  `${DETACH}\ndetach sh -c ${quoted(`${END_GROUP}\n${script}`)} "$d"`
 
 /** What is left after 15 s, such as a server that Claude has started, is ended. */
 const CLOSE_INPUT = `[ ! -e "$d/rc" ] || exit 0
