@@ -42,7 +42,7 @@ const update = async (child: Child, vmid: number): Promise<void> => {
   const { approval } = await child.json<{ approval?: { id: number } }>(paths.execute(), request)
   if (approval) await child.approve(approval.id, String(vmid))
   for (const end = clock.now() + JOB_MS; clock.now() < end; await pause(500)) {
-    const [job] = (await child.json<{ jobs: Job[] }>(paths.jobs())).jobs
+    const [job] = (await child.json<{ jobs: { jobs: Job[] } }>(paths.activity())).jobs.jobs
     if (!job || job.state === 'running') continue
     if (job.state === 'done' && /\b2 packages/.test(job.text ?? '')) return
     throw new Error(`The update did not install two packages: ${job.text}`)

@@ -8,7 +8,6 @@ import * as live from '../live/routes.ts'
 /** Jobs. Environments. */
 export const routes = (): Route[] => [
   // Jobs
-  jobs.list,
   jobs.show,
   jobs.cancel,
   jobs.retry,

@@ -111,7 +111,7 @@ const show = route(
     bySite: true,
     scope: 'view',
     summary:
-      'One row for each job or cause, and the first pages of /tasks, /jobs, /events and /audit. A site narrows the history, tasks and events.',
+      'One row for each job or cause, the newest jobs, and the first pages of /tasks, /events and /audit. A site narrows the history, tasks and events.',
     query: filterShape,
     response: activity,
     types: pageTypes,

@@ -1,4 +1,4 @@
-/** `/jobs`: work in steps, as a page, text or JSON, and what a person can do with it. */
+/** `/jobs/ID`: work in steps, as a page, text or JSON, and what a person can do with it. */
 
 import * as z from 'zod'
 import { stepTitle } from '../../lib/base/display-names.ts'
@@ -11,7 +11,7 @@ import { leftOut } from '../../lib/jobs/job-log.ts'
 import { whyNoUndo } from '../../lib/jobs/trials/kept.ts'
 import { covers } from '../../lib/safety/accounts/auth.ts'
 import { jobJson, jobPage, jobText, type ShownLog } from '../../views/jobs/job.ts'
-import { type JobsPage, jobsJson, jobsText } from '../../views/jobs/jobs.ts'
+import type { JobsPage } from '../../views/jobs/jobs.ts'
 import type { JobView } from '../../views/jobs/steps.ts'
 import { actionOutcomes, answerAction, patienceFor } from '../cluster/actions.ts'
 import { machineArgs } from '../cluster/machines.ts'
@@ -36,26 +36,6 @@ export const jobsOf = ({ jobs, clock, config }: Shown, target?: string): JobsPag
   timeZone: config.timeZone,
   jobs: jobs.list({ target, limit: MOST_JOBS }),
 })
-
-export const list = route(
-  {
-    method: 'get',
-    path: paths.jobs(),
-    scope: 'view',
-    summary: 'Repairs, builds and scans, the newest first.',
-    query: () => z.object({ target: z.string().optional().meta({ description: 'guest/303' }) }),
-    response: schemas.jobs,
-    types: pageTypes,
-    movedTo: ({ target }) => paths.activity({ show: 'jobs', subject: target }),
-  },
-  ({ query, send }, app) => {
-    const page = jobsOf(app, query.target)
-    return send({
-      text: () => jobsText(page),
-      json: () => jobsJson(page),
-    })
-  },
-)
 
 const id = { id: 'The number of the job; `12.txt` and `12.json` choose the format.' }
 
@@ -100,7 +80,9 @@ const mayAct = (c: Ctx) => covers(c.get('caller')?.scope ?? 'view', 'operate')
 export const findJob = ({ jobs }: Pick<AppContext, 'jobs'>, given: string): Job => {
   const job = jobs.find(idFrom(given))
   if (job) return job
-  throw new AppError('not-found', 'There is no such job.', { next: `All jobs: ${paths.jobs()}` })
+  throw new AppError('not-found', 'There is no such job.', {
+    next: `All jobs: ${paths.activity({ show: 'jobs' })}`,
+  })
 }
 
 type Shown = Pick<AppContext, 'jobs' | 'clock' | 'config'>
@@ -187,7 +169,12 @@ export const followUp = route(
     const result = await app.tools.call({ tool, args, caller, waitMs: patienceFor(c) })
     const isContinued = findJob(app, params.id).state !== job.state
     if (isContinued && isInPlace(c)) return c.redirect(paths.job(job.id), 303)
-    return answerAction(c, result, () => '', isContinued ? paths.job(job.id) : paths.jobs())
+    return answerAction(
+      c,
+      result,
+      () => '',
+      isContinued ? paths.job(job.id) : paths.activity({ show: 'jobs' }),
+    )
   },
 )
 
@@ -210,7 +197,7 @@ export const undo = route(
       caller,
       waitMs: patienceFor(c),
     })
-    return answerAction(c, result, () => '', paths.jobs())
+    return answerAction(c, result, () => '', paths.activity({ show: 'jobs' }))
   },
 )
 

@@ -107,7 +107,7 @@ export const observe = async (
         seen.incidents.push({ ...incident, at: clock.now() })
     }
     seen.open = open
-    for (const job of (await child.json<{ jobs: Job[] }>(paths.jobs())).jobs)
+    for (const job of (await child.json<{ jobs: { jobs: Job[] } }>(paths.activity())).jobs.jobs)
       seen.jobs.set(job.id, job)
     seen.approvals = (await child.json<{ waiting: Approval[] }>(paths.approvals())).waiting
     const cluster = await child.json<ClusterView>(paths.state())

@@ -60,7 +60,6 @@ const READINGS = {
   '/projects': 'project_search',
   '/projects/registry.json': 'project_search',
   '/projects/:id': 'project_search',
-  '/jobs': 'job_status',
   '/jobs/:id': 'job_status',
   '/environments': 'environment_list',
   '/environments/:name': 'environment_list',

@@ -43,7 +43,7 @@ export const jobPage = (m: JobPage): PageBody => {
         ? [`job-log-${job.id}` as const]
         : []),
     ],
-    body: html`${head([{ text: 'Jobs', href: paths.jobs() }, { text: `#${job.id}` }], { title })}
+    body: html`${head([{ text: 'Jobs', href: paths.activity({ show: 'jobs' }) }, { text: `#${job.id}` }], { title })}
 <div class="columns aside job"><div>${jobSteps(m)}${scriptsPanel(m.scripts)}${incidentPanel(m)}${fold('job-log', 'Log', logPanel(m), m.step !== undefined)}</div><div>${aboutPanel(m)}${undoButtons(job.title, m.undo)}${nextSteps(m)}</div></div>`,
   }
 }

@@ -80,7 +80,6 @@ menu(
       '/tasks?node=pve&outcome=failed&object=303':
         '/activity?node=pve&outcome=failed&show=tasks&subject=guest%2F303',
       '/events?kind=node&before=9': '/activity?kind=node&before=9&show=events',
-      '/jobs?target=guest/303': '/activity?show=jobs&subject=guest%2F303',
       '/runbooks': '/settings/automation#repairs-title',
       '/drills': '/help/reference-commands',
       '/settings/tokens?done=tokens': '/settings/users?part=tokens&done=tokens#part-tokens',

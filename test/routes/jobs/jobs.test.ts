@@ -43,7 +43,7 @@ pages.after.each(({ jarvis }) => jarvis.close())
 const textOf = async (answer: Promise<Response>) => (await answer).text()
 
 pages('the list and the job answer as page, text and JSON', async ({ jarvis, id }) => {
-  for (const path of ['/jobs', `/jobs/${id}`]) {
+  for (const path of ['/activity?show=jobs', `/jobs/${id}`]) {
     assert.match(await textOf(jarvis.get(path, 'alice', 'text/html')), 'Repair 303')
     assert.match(await textOf(jarvis.get(path, 'view', 'text/plain')), 'The cable is out.')
     assert.match(await textOf(jarvis.get(path)), '"state": "failed"')
