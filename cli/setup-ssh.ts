@@ -5,7 +5,6 @@ import { type Config, loadConfig } from '../lib/base/config/config.ts'
 import type { IdentityConfig } from '../lib/base/config/connections.ts'
 import { AppError } from '../lib/base/errors.ts'
 import { clean } from '../lib/base/log.ts'
-import { CRASH_EVIDENCE_OFFER } from '../lib/base/offers.ts'
 import { refIn, type SiteId } from '../lib/base/sites.ts'
 import type { HostKey, HostKeys } from '../lib/cluster/ssh/host-keys.ts'
 import { changeHostKeys } from '../lib/startup/setup/change-database.ts'
@@ -108,6 +107,10 @@ export const setUpSsh = async (
     crashEvidence,
   }
 }
+
+/** What the set-up offers, in the same words on the command line and in the browser. */
+const CRASH_EVIDENCE_OFFER =
+  'Proxmox logs the same for a crashed guest and for one that was shut down from inside. With two small files on each node the journal tells them apart, so that Jarvis can restart crashed guests and leave the others off. The tool crash_evidence removes them again.'
 
 const wantsCrashEvidence = async (args: Args, io: Io): Promise<boolean> => {
   if (args.values['crash-evidence']) return true

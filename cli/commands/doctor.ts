@@ -5,26 +5,53 @@
 import { existsSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { nameWarnings } from '../../lib/assistant/runbooks/names.ts'
+import { createOwnRunbooks } from '../../lib/assistant/runbooks/own-runbooks.ts'
 import { type Config, loadConfig } from '../../lib/base/config/config.ts'
 import { loadOrLastValid } from '../../lib/base/config/last-valid.ts'
 import { openDb } from '../../lib/base/db/db.ts'
 import { readMigrations, schemaVersion } from '../../lib/base/db/migrate.ts'
 import { clean } from '../../lib/base/log.ts'
+import type { Mistake } from '../../lib/base/yaml/parse-yaml.ts'
 import { type AuditLog, createAuditLog } from '../../lib/safety/audit/audit-log.ts'
 import { levels } from '../../lib/safety/levels.ts'
 import { createLimits } from '../../lib/safety/limits.ts'
 import { createSettings } from '../../lib/safety/settings.ts'
 import { newestBackup, runChecks, runtime } from '../../lib/startup/setup/doctor/doctor.ts'
-import type { DoctorFinding } from '../../lib/startup/setup/doctor/finding.ts'
+import { type DoctorFinding, warn } from '../../lib/startup/setup/doctor/finding.ts'
 import { reportOf } from '../../lib/startup/setup/doctor/report.ts'
 import type { SafetyStatus } from '../../lib/startup/setup/doctor/safety.ts'
 import { acceptHostKey, type HostKeyChange } from '../../lib/startup/setup/doctor/ssh.ts'
+import { createEnvironmentFiles } from '../../lib/workspaces/environments/files/environment-files.ts'
 import type { Brief } from '../../views/cluster/brief.ts'
-import { checkFiles } from '../check-files.ts'
 import { type Args, type Command, textOf } from '../command.ts'
 import { exit, type Io } from '../io.ts'
 import { reasonsNow } from '../service/health.ts'
 import { callServer } from '../socket.ts'
+
+/** For `jarvis doctor`: mistakes in environment files and runbooks, and names that refer to nothing. */
+const checkFiles = async (config: Config): Promise<DoctorFinding[]> => {
+  const { data } = config
+  const own = createOwnRunbooks(join(data, 'runbooks')).all()
+  // Listing a folder that does not exist would make it.
+  const files = existsSync(join(data, 'environments'))
+    ? createEnvironmentFiles({ data }).list()
+    : []
+  const names = await callServer<string[]>(data, 'GET', '/local/unknown-names').catch(() =>
+    nameWarnings(config, own),
+  )
+  return [
+    ...files.flatMap((file) => firstMistake('environment file', file)),
+    ...own.flatMap((file) => firstMistake('runbook', file)),
+    ...names.map((text) => ({ ...warn('names', clean(text)), isPrivate: true as const })),
+  ]
+}
+
+const firstMistake = (kind: string, file: { name: string; mistakes: Mistake[] }): DoctorFinding[] =>
+  file.mistakes.slice(0, 1).map(({ line, path, text }) => ({
+    ...warn(kind, clean(`${file.name}: ${line ? `line ${line}: ` : ''}${path}: ${text}`)),
+    isPrivate: true,
+  }))
 
 export const command: Command = {
   usage: ['[--full] [--report]', '--accept-host-key NAME [--fingerprint SHA256:…]'],

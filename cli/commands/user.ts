@@ -1,15 +1,35 @@
 /** `jarvis user`: adds and removes accounts and sets new passwords, also after a forgotten one. */
 
 import { AppError } from '../../lib/base/errors.ts'
+import { clean } from '../../lib/base/log.ts'
 import type { Scope } from '../../lib/safety/accounts/auth.ts'
 import { withAdmin } from '../admin.ts'
 import { accountNames, accountOption, askProof } from '../ask-proof.ts'
 import { type Args, type Command, textOf } from '../command.ts'
 import { exit, type Io } from '../io.ts'
-import { removeLostFactor } from '../lost-factor.ts'
 import { passwordOption, readPassword } from '../secret-input.ts'
 
 const roles: Scope[] = ['view', 'operate', 'admin']
+
+/** `name`: the account that has lost its second factor. Asks for its password, or for that of the admin in `--account`. */
+const removeLostFactor = async (name: string, args: Args, io: Io): Promise<number> => {
+  if (!io.isTTY)
+    throw new AppError('forbidden', 'Only a person at a terminal can remove a second factor.', {
+      next: 'Run it on a terminal.',
+    })
+  const by = textOf(args, 'account') ?? name
+  const password = await io.askHidden(`Password of ${clean(by)}:`)
+  if (password === '')
+    throw new AppError('unauthorized', 'Removing a second factor requires a password.', {
+      next: `If it is forgotten too, set a new one first: jarvis user password ${clean(name)}`,
+    })
+  await withAdmin(io, 'user lost-factor', (admin) =>
+    admin.removeLostFactor({ name, proof: { name: by, password } }),
+  )
+  if (args.values.json) io.out(JSON.stringify({ name }))
+  else io.out(`${clean(name)} logs in with the password alone. The passkeys are still there.`)
+  return exit.ok
+}
 
 export const command: Command = {
   usage: [

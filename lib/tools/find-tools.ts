@@ -7,7 +7,6 @@ import * as z from 'zod'
 import { defineReadOnlyTool, type Tool } from './define-tool.ts'
 import { nodeInput } from './find-target.ts'
 import { vmidInput } from './guests/target.ts'
-import { OWNER_WORDS } from './pages/owner-words.ts'
 
 /** Enough to look at everything that can fail, and for the most frequent actions. */
 const CORE: ReadonlySet<string> = new Set([
@@ -37,6 +36,45 @@ const isSimilar = (one: string, other: string): boolean =>
   one === other || (one.length >= STEM && one.slice(0, STEM) === other.slice(0, STEM))
 
 const NAME_SCORE = 4
+
+/** What owners and models search for, where the name of a tool says it otherwise. */
+const OWNER_WORDS: Readonly<Partial<Record<string, string>>> = {
+  incident_list: 'problem wrong down outage broken alert alarm offline',
+  incident_status: 'diagnose cause why reason down broken troubleshoot investigate',
+  incident_repair: 'fix repair button runbook resolve heal',
+  space_usage: 'disk full storage room large big files filling',
+  space_free: 'disk full clean cleanup clear room prune cache',
+  guest_disk_grow: 'full enlarge resize expand extend bigger larger volume',
+  guest_log: 'logs journal journalctl syslog errors service unit',
+  guest_docker_logs: 'log container',
+  guest_docker_stats: 'cpu memory ram usage container',
+  guest_file_read: 'cat configuration yaml compose',
+  guest_file_edit: 'configuration yaml compose typo write',
+  guest_script: 'bash shell cure chown chmod permissions pip install python php sudo',
+  change_list: 'changed edited configuration files history',
+  guest_inside: 'services units failed mounts docker containers filesystems changes',
+  application_list: 'apps installed versions',
+  application_restart: 'app',
+  application_stop: 'app',
+  guest_unit_restart: 'service systemd daemon',
+  guest_docker_restart: 'container',
+  guest_docker_start: 'container',
+  guest_docker_stop: 'container',
+  guest_configure: 'edit settings ram memory cores cpu tags autostart onboot',
+  guest_hold: 'working maintenance leave alone',
+  guest_unlock: 'lock locked',
+  guest_resume: 'paused suspended asleep',
+  guest_rollback: 'undo revert',
+  update_status: 'updates upgrades pending waiting outdated patches packages images probation',
+  guest_update: 'upgrade patch install packages images',
+  guest_update_accept: 'probation keep',
+  guest_version_release: 'unpin held',
+  guest_update_revert: 'probation undo images',
+  backup_list: 'backups oldest newest restorable',
+  job_status: 'jobs progress finished result',
+  daily_report: 'night overnight yesterday summary happened briefing',
+  node_health: 'smart zfs raid disks',
+}
 
 /** How well a tool fits: the words of its name and those of owners count most. */
 const scoreOf = ({ name, title, description, topic }: Tool, words: string[]): number => {

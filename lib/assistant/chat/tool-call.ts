@@ -3,7 +3,6 @@ import { clean } from '../../base/log.ts'
 import { withOutput } from '../../tools/outputs.ts'
 import { nearestTool, toolNamed } from '../../tools/registry.ts'
 import type { ExecutorResult, ToolExecutor, ToolRequest } from '../../tools/types.ts'
-import { doubtReboot } from './doubt-reboot.ts'
 import { callForChat } from './in-telegram.ts'
 import { isSameCall, MAX_REPEATS } from './last-round.ts'
 import type { ChatStep, ChatStore, Turn } from './store.ts'
@@ -24,6 +23,34 @@ export type ChatCallOptions = {
   asksForNoChange?: ((message: string) => boolean) | undefined
   /** Sends an event to the page, before it is stored. */
   show(turn: Turn, event: TurnEvent): void
+}
+
+const DOUBT = 'the message does not clearly ask for a reboot of the whole guest'
+
+/**
+ * A model may take "restart Home Assistant" for a reboot of its guest, which would interrupt all else in there.
+ * Returns why a call needs an approval, unless the message has the VMID, or "reboot" before the guest's name.
+ */
+const doubtReboot = async (
+  executor: Pick<ToolExecutor, 'dryRun'>,
+  request: ToolRequest,
+  message: string,
+): Promise<string | undefined> => {
+  if (request.tool !== 'guest_reboot' && request.tool !== 'run_command') return undefined
+  const planned = await executor.dryRun(request).catch(() => undefined)
+  if (!planned) return 'Jarvis could not tell what this call would do'
+  const words = ` ${message
+    .toLowerCase()
+    .match(/[\w-]+(?:\.[\w-]+)*/g)
+    ?.join(' ')} `
+  const says = (phrase: string | undefined): boolean => words.includes(` ${phrase} `)
+  if (request.tool === 'run_command') {
+    const { line = '' } = planned.verdict
+    const isReboot = /\b(?:qm|pct|pvesh)\b.*\breboot\b/.test(line)
+    return isReboot && !line.match(/\b\d{3,}\b/g)?.every(says) ? DOUBT : undefined
+  }
+  const [, vmid, name] = /\b(\d{3,}) (\S+)/.exec(planned.label.toLowerCase()) ?? []
+  return vmid && (says(vmid) || says(`reboot ${name}`)) ? undefined : DOUBT
 }
 
 /** Runs one call, or stores why it was not run. Returns true if the turn must wait. */

@@ -8,7 +8,7 @@ import { clean } from '../../base/log.ts'
 import { WAS_CUT } from '../llm/answer.ts'
 import type { Llm } from '../llm/llm.ts'
 import type { LlmRequest, ModelStopReason, ModelToolCall, StreamPart } from '../llm/types.ts'
-import { noteFor } from './answer-notes.ts'
+import { isExcerpt } from './excerpt.ts'
 import { isLastRound } from './last-round.ts'
 import type { NewCall, Turn } from './store.ts'
 import { type ChatCallOptions, runCall } from './tool-call.ts'
@@ -23,6 +23,28 @@ export type TurnOptions = ChatCallOptions & {
   /** The request for the model, fitted to its context window. */
   request(turn: Turn): Promise<Omit<LlmRequest, 'signal'>>
 }
+
+/** A model that ends its answer like this was not finished. */
+const stopNotes: Partial<Record<ModelStopReason, string>> = {
+  length: 'The answer ends here because it reached its length limit. Ask Jarvis to go on.',
+  declined: 'The model declined to go on.',
+  paused: 'The model paused before the end of its answer. Ask Jarvis to go on.',
+  repeated: 'The model kept repeating itself, so Jarvis cut the answer off.',
+  unknown: 'The answer ended for an unknown reason, and may be incomplete.',
+}
+const EXCERPT =
+  'Your text was too long: the model saw only its start, its end, errors and rare lines.'
+const LAST_ROUND = 'The model kept calling tools, so Jarvis made it answer with what it had.'
+
+/** Says that the answer, its question or its look-ups were cut short. Undefined if it needs no note. */
+const noteFor = (
+  stop: ModelStopReason | undefined,
+  question: string,
+  wasLastRound: boolean,
+): string | undefined =>
+  [stop && stopNotes[stop], wasLastRound && LAST_ROUND, isExcerpt(question) && EXCERPT]
+    .filter(Boolean)
+    .join(' ') || undefined
 
 /** Continues a turn until it ends or pauses. Errors of models and tools never throw. */
 export const runTurn = async (

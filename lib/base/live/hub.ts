@@ -5,9 +5,16 @@
 import type { Clock } from '../clock.ts'
 import { AppError } from '../errors.ts'
 import type { Log } from '../log.ts'
-import { createGroups, type GroupCounts, type ViewerGroup } from './audiences.ts'
-import { checkedId, greetingOf, heartbeatOf, type Patch, type StreamFormat } from './messages.ts'
-import { createNamedEvents } from './named-events.ts'
+import { createGroups, type GroupCounts, type Groups, type ViewerGroup } from './audiences.ts'
+import {
+  checkedId,
+  eventOf,
+  forms,
+  greetingOf,
+  heartbeatOf,
+  type Patch,
+  type StreamFormat,
+} from './messages.ts'
 import type { LivePanel } from './render.ts'
 import { parcel, storedPacket } from './shared-buffer.ts'
 import { createUpdates } from './updates.ts'
@@ -93,6 +100,51 @@ export type HubOptions = {
   /** Most open streams. */
   most?: number | undefined
   graceMs?: number
+}
+
+/** Named events for some viewers, and those that end their streams. */
+const createNamedEvents = (groups: Groups) => {
+  const owned = (owner: string) => groups.viewers().filter((viewer) => viewer.owner === owner)
+
+  const dismissed = (viewers: Viewer[], event: string, data: string) => {
+    for (const viewer of viewers) {
+      const isMidLine = [...groups.all()].some((g) => g.isMidLine && g.viewers.has(viewer))
+      const start = viewer.form === 'text' && isMidLine ? '\n' : ''
+      viewer.send(parcel(`${start}${eventOf(viewer.form, event, data)}`))
+      viewer.end()
+    }
+    return viewers.length
+  }
+
+  /** Browsers open six connections per server, and pages need some of them for other requests. */
+  const makeRoom = ({ owner, mostOfOwner }: Want) => {
+    if (owner === undefined || mostOfOwner === undefined) return
+    const theirs = owned(owner).sort((a, b) => a.since - b.since)
+    dismissed(theirs.slice(0, Math.max(0, theirs.length - mostOfOwner + 1)), 'crowded', '')
+  }
+
+  return {
+    makeRoom,
+    tell(event: string, data: string, { owner, form: only, except }: Audience = {}) {
+      const theirs = groups
+        .viewers()
+        .filter((v) => (owner === undefined || v.owner === owner) && !except?.(v.owner))
+      for (const form of only ? [only] : forms)
+        sendAll(
+          theirs.filter((v) => v.form === form),
+          eventOf(form, event, data),
+        )
+    },
+
+    dismiss: (owner: string, event: string, data = '') => dismissed(owned(owner), event, data),
+
+    dismissFrom(name: string, event: string) {
+      const theirs = [...groups.all()].filter(({ names }) => names.includes(name))
+      for (const viewer of theirs.flatMap(({ viewers }) => [...viewers]))
+        if (viewer.form === 'text') viewer.end()
+        else dismissed([viewer], event, '')
+    },
+  }
 }
 
 export const createHub = (options: HubOptions): Hub => {

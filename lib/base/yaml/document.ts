@@ -1,6 +1,17 @@
 /** YAML documents with their comments and places, for reading and for changing single settings. */
-import { type Document, isScalar, type LineCounter, visit } from 'yaml'
-import { composeDocument } from './compose.ts'
+import {
+  Composer,
+  type CST,
+  type Document,
+  isScalar,
+  Lexer,
+  type LineCounter,
+  Parser,
+  visit,
+  YAMLParseError,
+} from 'yaml'
+import { limits } from '../limits.ts'
+import { TOO_DEEP } from './inspect.ts'
 
 /** Web pages and word processors put them where YAML needs a space. */
 const NO_BREAK = /[\u00a0\u2007\u202f]/g
@@ -9,6 +20,42 @@ const TAKEN_FOR_TEXT = /^(?:[\w.-]+:|-)?[\u00a0\u2007\u202f]/
 
 /** Around a whole file that was copied from Markdown. As comments they keep all places in the text. */
 const FENCE = /^(\s*)```(.*\n)```(\s*)$/s
+
+/** Keys may exist twice: the library's check for that takes quadratic time. */
+const OPTIONS = { merge: true, uniqueKeys: false, logLevel: 'error' } as const
+
+/** Beside the open lists and maps, the parser's stack holds the document and one scalar. */
+const MOST_ON_STACK = limits.depth.most + 2
+
+/**
+ * The library closes and composes levels by recursion, and a full stack can abort V8. It opens them
+ * one token at a time, so the depth is known before that.
+ */
+function* readTokens(text: string, lines: LineCounter | undefined): Generator<CST.Token> {
+  const parser = new Parser(lines?.addNewLine)
+  lines?.addNewLine(0)
+  for (const lexeme of new Lexer().lex(text)) {
+    const { offset } = parser
+    yield* parser.next(lexeme)
+    if (parser.stack.length > MOST_ON_STACK) {
+      yield { type: 'error', offset, message: TOO_DEEP, source: '' }
+      return
+    }
+  }
+  yield* parser.end()
+}
+
+/** Does what `parseDocument` of the library does, but a text that is nested too deeply gives an empty document with that error. */
+const composeDocument = (text: string, lines?: LineCounter): Document.Parsed => {
+  const [first, second] = new Composer(OPTIONS).compose(readTokens(text, lines), true, text.length)
+  const document = first as Document.Parsed
+  if (second) {
+    const [from, to] = second.range
+    const advice = 'a second document begins here; remove the line ---'
+    document.errors.push(new YAMLParseError([from, to], 'MULTIPLE_DOCS', advice))
+  }
+  return document
+}
 
 export const documentOf = (typed: string, lineCounter?: LineCounter): Document.Parsed => {
   const text = typed

@@ -1,17 +1,19 @@
 /** The certificate of this server: its own, unless the configuration names another. */
+
+import { mkdirSync, readFileSync } from 'node:fs'
 import type { networkInterfaces } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import type { Clock } from '../../base/clock.ts'
 import type { Config } from '../../base/config/config.ts'
 import { AppError } from '../../base/errors.ts'
 import type { Log } from '../../base/log.ts'
+import { writePrivateFile } from '../../base/private-file.ts'
 import { createAcmeCertificate } from './acme/acme-certificate.ts'
 import { dnsProvider } from './acme/dns.ts'
 import type { PemPair } from './authority.ts'
 import { type CertificateFacts, coversHost, factsOf, problemsOf } from './inspect.ts'
 import { bareHost, isCovered, isLoopbackHost, machineHosts } from './names.ts'
 import { createOwnCertificate } from './own-certificate.ts'
-import { createReachedHosts } from './reached-hosts.ts'
 import { createRenewal } from './renewal.ts'
 import { acmeSource, type CertificateSource, fileSource, ownSource } from './sources.ts'
 
@@ -68,6 +70,41 @@ export type CertificateOptions = {
   acceptedNames(): string[]
   /** Reads a secret for one use. */
   secret(name: string): string | undefined
+}
+
+type ReachedHosts = {
+  list(): readonly string[]
+  /** Returns false if the host is known, or if visitors have added too many. */
+  add(host: string, by: 'person' | 'visitor'): boolean
+}
+
+/** Anybody in the network can visit with an invented Host header. */
+const MOST_BY_VISITORS = 20
+const MOST = 100
+
+/** The hosts under which people have reached the server, which its own certificate has to cover. */
+const createReachedHosts = (path: string): ReachedHosts => {
+  let hosts = read(path)
+  return {
+    list: () => hosts,
+    add(host, by) {
+      if (hosts.includes(host) || hosts.length >= (by === 'person' ? MOST : MOST_BY_VISITORS))
+        return false
+      mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
+      writePrivateFile(path, `${JSON.stringify({ hosts: [...hosts, host] }, null, 2)}\n`)
+      hosts = [...hosts, host]
+      return true
+    },
+  }
+}
+
+/** A damaged file counts as empty, because the next visits fill it again. */
+const read = (path: string): string[] => {
+  try {
+    return JSON.parse(readFileSync(path, 'utf8')).hosts.map(String)
+  } catch {
+    return []
+  }
 }
 
 export const createCertificates = (options: CertificateOptions): Certificates => {

@@ -13,7 +13,6 @@ import type { DestroyedGuest } from './destroys-guest.ts'
 import { environmentFilter, withoutDoubleFilters } from './environment-filter.ts'
 import { type CommandLocation, findForbidden } from './forbidden/forbidden.ts'
 import { canExpand } from './listable-files.ts'
-import { accessForPath } from './path-access.ts'
 import { PERSON_ONLY, refused, SIMPLIFY } from './refusal.ts'
 import type { CommandRule, SandboxAccess, ShellTarget } from './rule.ts'
 import { type Arg, type CommandStep, parseLine, plainArg, rebuildLine } from './syntax.ts'
@@ -194,6 +193,26 @@ const takesExpansions = (
     const words = args.flatMap(({ glob, value }) => Array<string>(glob ? count : 1).fill(value))
     return allowList.find(name, words)?.rule === rule
   })
+
+const NEEDS: readonly (readonly [RegExp, SandboxAccess])[] = [
+  [/^\/proc\/(?:self\/|\d+\/)?net(?:\/|$)|^\/proc\/sys\/net(?:\/|$)/, 'network'],
+  [/^\/(?:(?:var\/)?run(?:\/|$)|$)/, 'run'],
+  // Proxmox shows the files of the cluster to the group of its web server, except for `priv`.
+  [/^\/etc\/pve(?:\/|$)/, 'cluster'],
+  [/^\/var\/log(?:\/|$)/, 'logs'],
+  // Only their own daemons may open these folders.
+  [/^\/var\/log\/(?:pveproxy|ceph)(?:\/|$)/, 'dac_read_search'],
+  [/^\/proc\/slabinfo$/, 'dac_read_search'],
+]
+
+/**
+ * Returns what a program needs from the host to read a path, in addition to the needs of its own rule.
+ * `path` may contain `*` and `?`. Words that are not absolute paths need nothing.
+ */
+const accessForPath = (path: string): SandboxAccess[] =>
+  path.startsWith('/')
+    ? NEEDS.filter(([pattern]) => pattern.test(path)).map(([, access]) => access)
+    : []
 
 /** Outside the sandbox, a program gets exactly the arguments that its rule has written. */
 const accessOf = (

@@ -6,8 +6,7 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import type { Client, ParsedKey } from 'ssh2'
-import type { HostAndPort } from '../../base/address.ts'
-import { isUserName } from '../../base/address.ts'
+import { type HostAndPort, isUserName } from '../../base/address.ts'
 import { type Clock, seconds } from '../../base/clock.ts'
 import type { Config } from '../../base/config/config.ts'
 import type { IdentityConfig, SshHost } from '../../base/config/connections.ts'
@@ -15,9 +14,9 @@ import { AppError, toAppError } from '../../base/errors.ts'
 import type { SiteId } from '../../base/sites.ts'
 import { placeOf } from '../../cluster/proxmox/tls.ts'
 import { type ConnectLogin, connect, readHostKey } from '../../cluster/ssh/connect.ts'
-import { generateKey } from '../../cluster/ssh/generate-key.ts'
 import type { HostKey, PinnedKey } from '../../cluster/ssh/host-keys.ts'
 import { createIdentity } from '../../cluster/ssh/identity.ts'
+import { loadSsh2 } from '../../cluster/ssh/ssh2.ts'
 import type { FoundNode } from './nodes.ts'
 
 /** User and port for all nodes. */
@@ -112,6 +111,20 @@ export const draftOf = (configFile: string, ssh: SshSetup): SshSetup => ({
 /** `restrict,pty` allows commands and terminals, but no forwarding. */
 const lineOf = (key: ParsedKey): string =>
   `restrict,pty ${key.type} ${key.getPublicSSH().toString('base64')} jarvis`
+
+/**
+ * Generates an Ed25519 key pair. `text` is the private key in OpenSSH format, `line` the line for
+ * `authorized_keys`.
+ */
+const generateKey = async (): Promise<{ text: string; line: string }> => {
+  const { utils } = await loadSsh2()
+  for (;;) {
+    const pair = utils.generateKeyPairSync('ed25519', { comment: 'jarvis' })
+    // ssh2 1.17.0 sometimes writes a key that cannot be parsed.
+    if (!(utils.parseKey(pair.private) instanceof Error))
+      return { text: pair.private, line: pair.public }
+  }
+}
 
 const createKey = async (file: string): Promise<void> => {
   const { text, line } = await generateKey()

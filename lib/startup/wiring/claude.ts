@@ -3,12 +3,11 @@ import { dayStart, monthStart } from '../../assistant/llm/calendar.ts'
 import { AGENT_PURPOSE } from '../../assistant/llm/cost-store.ts'
 import { type Prices, readPrices } from '../../assistant/llm/prices.ts'
 import { AppError } from '../../base/errors.ts'
+import { nearest } from '../../base/suggest.ts'
 import { leadsToProxy } from '../../safety/certificates/certificates.ts'
-import type { OwnUrl } from '../../workspaces/agents/access.ts'
-import { API_KEY, createAccess } from '../../workspaces/agents/access.ts'
+import { API_KEY, createAccess, type OwnUrl } from '../../workspaces/agents/access.ts'
 import { type Claude, createClaude } from '../../workspaces/agents/claude.ts'
-import { createTargets } from '../../workspaces/agents/targets.ts'
-import type { ClaudeRun } from '../../workspaces/agents/types.ts'
+import type { ClaudeRun, ClaudeTarget, ClaudeTargets } from '../../workspaces/agents/types.ts'
 import { environmentsWithClaude } from '../../workspaces/environments/build/hosts.ts'
 import { createEnvironmentStore } from '../../workspaces/environments/build/store.ts'
 import { rereadForAgent } from '../../workspaces/environments/changed-file.ts'
@@ -18,6 +17,24 @@ import type { Needs } from './services.ts'
 type ForClaude = Needs<'config' | 'db' | 'clock' | 'log' | 'schedule' | 'secrets' | 'auth'> &
   Needs<'certificates' | 'machines' | 'ssh' | 'cluster' | 'stop' | 'safety' | 'llm' | 'alerts'> &
   Needs<'jobs' | 'environmentFiles'>
+
+/** Finds the environments in which Claude Code can run. */
+const createTargets = (list: () => readonly ClaudeTarget[]): ClaudeTargets => ({
+  list: () => [...list()],
+  named(name) {
+    const found = list().find((target) => target.name === name)
+    if (found) return found
+    const names = list().map((target) => target.name)
+    const similar = nearest(name, names)
+    throw new AppError('not-found', `Claude Code cannot run in ${name}.`, {
+      next: similar
+        ? `Did you mean ${similar}?`
+        : names.length > 0
+          ? `It can in ${names.join(', ')}.`
+          : 'No environment has it. Add "claude" to the file of one.',
+    })
+  },
+})
 
 /** Claude Code with its environments, credentials and budget. */
 export const createClaudeFor = (services: ForClaude): Claude => {

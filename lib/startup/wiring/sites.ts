@@ -1,6 +1,8 @@
 import type { OnStop } from '../../base/cleanup.ts'
 import { minutes } from '../../base/clock.ts'
 import { type SiteConfig, tokenFor } from '../../base/config/cluster.ts'
+import type { Bus, News } from '../../base/event-bus.ts'
+import type { Events } from '../../base/events/types.ts'
 import { keyOf } from '../../base/keys.ts'
 import { openKnownSecrets } from '../../base/mask/mask.ts'
 import {
@@ -9,6 +11,7 @@ import {
   keysOf,
   parseRef,
   type SiteId,
+  splitKey,
   unknownSite,
 } from '../../base/sites.ts'
 import { type BackupOwners, createBackupOwners } from '../../cluster/backup-owners.ts'
@@ -24,7 +27,6 @@ import { createVirtualHosts } from '../../cluster/inside/virtual-hosts.ts'
 import { createSelf, type Self } from '../../cluster/own-location.ts'
 import { createProxmox } from '../../cluster/proxmox/client.ts'
 import { clusterAcross, locate, proxmoxAcross } from '../../cluster/sites/across-sites.ts'
-import { busOfSite } from '../../cluster/sites/site-bus.ts'
 import { sshOfSite } from '../../cluster/sites/site-ssh.ts'
 import type { Site, Sites } from '../../cluster/sites/types.ts'
 import { createMacs } from '../../cluster/wake-on-lan/mac-addresses.ts'
@@ -89,6 +91,29 @@ const usesSsh = ({ hasSshKey, ssh, machines }: ForSites, id: SiteId): boolean =>
   hasSshKey &&
   (!machines.namedSites?.length ||
     ssh.state().some(({ name, accepted }) => accepted && parseRef(name).site === id))
+
+/** The bus as one site sees it: what it emits names the site, and it hears nothing about others. */
+const busOfSite = (bus: Bus<Events>, site: SiteId): Bus<Events> => {
+  const own = <Payload extends object>(payload: Payload): Payload | undefined => {
+    if (!('target' in payload))
+      return (payload as { site?: SiteId }).site === site ? payload : undefined
+    const target = splitKey(String(payload.target))
+    return target.site === site ? { ...payload, target: target.key } : undefined
+  }
+  return {
+    emit: (kind, payload) => bus.emit(kind, site === undefined ? payload : { ...payload, site }),
+    on: (kind, listener) =>
+      bus.on(kind, (told) => {
+        const payload = own(told)
+        if (payload) listener(payload)
+      }),
+    onAny: (listener) =>
+      bus.onAny((news) => {
+        const payload = own(news.payload)
+        if (payload) listener({ kind: news.kind, payload } as News<Events>)
+      }),
+  }
+}
 
 const openSite = (needs: ForSites, given: SiteConfig | undefined, onStop: OnStop): Site => {
   const { config, clock, log, db, buffer, machines } = needs

@@ -3,17 +3,25 @@
 import * as z from 'zod'
 import { bytes, count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
+import { harmless } from '../../base/sanitize.ts'
 import { keysNotSet } from '../../cluster/changes/settings.ts'
 import type { SettingChange } from '../../cluster/changes/types.ts'
 import { isWindows } from '../../cluster/guest-inventory.ts'
 import { buildWindowsCommand, LINUX_COMMANDS } from '../../cluster/inside/partition-commands.ts'
 import type { GuestConfig } from '../../cluster/proxmox/guest-decode.ts'
 import { diskIn, GiB, growableDisks, MiB, memoryIn } from '../../cluster/proxmox/guest-sizes.ts'
+import { hasTag } from '../../jobs/updates/schedule/bounds.ts'
 import { PROTECTING_TAG } from '../../safety/dependencies.ts'
 import type { TierRule } from '../../safety/tiers.ts'
 import { OWN_TAG } from '../../workspaces/environments/build/ownership.ts'
 import { whyFileSystemIsSmall } from '../cures/guest-size.ts'
-import { defineActionTool, type Listing, type ReadBack, type ToolContext } from '../define-tool.ts'
+import {
+  defineActionTool,
+  type Listing,
+  type PreparedAction,
+  type ReadBack,
+  type ToolContext,
+} from '../define-tool.ts'
 import { OPERATOR_CHANGE } from '../presets.ts'
 import { readUntilExpected } from '../verify.ts'
 import {
@@ -28,7 +36,6 @@ import {
   whyUnchangeable,
 } from './config-writer.ts'
 import { nameDisk, roomToGrow } from './disk-room.ts'
-import { guardScheduleTag } from './schedule-tag.ts'
 import { type GuestTarget, guestTarget, vmidInput } from './target.ts'
 
 /** `$PVE_TAG_RE` of PVE/JSONSchema.pm. */
@@ -57,6 +64,31 @@ const input = () =>
       .meta({ description: 'Refuses if the configuration has another digest.' }),
   })
 type Edit = z.infer<ReturnType<typeof input>>
+
+/** Only an admin approves updates, and so also a change that puts a guest on their schedule. */
+const guardScheduleTag = (
+  { clusterJobs, site }: ToolContext,
+  changes: readonly SettingChange[],
+  action: PreparedAction,
+): PreparedAction => {
+  const tag = clusterJobs?.schedules.of(site)?.tag
+  const { before, after } = changes.find(({ key }) => key === 'tags') ?? {}
+  if (tag === undefined || hasTag(before, tag) || !hasTag(after, tag)) return action
+  const reason = `the tag ${harmless(tag)} puts the guest on the schedule of updates`
+  const warning =
+    'The schedule of updates then updates the guest, and may roll it back, without asking'
+  return {
+    ...action,
+    minimum: action.minimum ?? { tier: 'RED', reason },
+    fingerprint: `${action.fingerprint}|scheduled`,
+    plan: {
+      ...action.plan,
+      needsAdmin: true,
+      isHarmless: false,
+      warnings: [warning, ...(action.plan.warnings ?? [])],
+    },
+  }
+}
 
 export const guestConfigure = defineActionTool({
   name: 'guest_configure',

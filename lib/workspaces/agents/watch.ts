@@ -9,7 +9,6 @@ import { AppError } from '../../base/errors.ts'
 import { followRun, type Piece, type RunEnd } from '../../cluster/detach.ts'
 import { driverOf } from './drivers/driver.ts'
 import { createLineReader, type OutputLine } from './lines.ts'
-import { createLoopDetector, MAX_REPEATS } from './loops.ts'
 import type { ClaudeEvent, ModelUsage, TurnOutcome } from './protocol.ts'
 import type { ProcessRef, Runner } from './runner.ts'
 import type { RunProgress, RunStore } from './store.ts'
@@ -139,6 +138,20 @@ const noResult = (run: ClaudeRun, end: RunEnd, errors: string): WatchEnd => {
         outcome: 'failed',
         text: said || `${agentOf(run.options).name} ended with exit code ${end.code}.`,
       }
+}
+
+const MAX_REPEATS = 5
+
+/** Returns true when a tool was used with the same input for the fifth time in a row. */
+const createLoopDetector = () => {
+  let last = ''
+  let count = 0
+  return (tool: string, input: Record<string, unknown>): boolean => {
+    const use = JSON.stringify([tool, input])
+    count = use === last ? count + 1 : 1
+    last = use
+    return count >= MAX_REPEATS
+  }
 }
 
 const createState = (watcher: Watcher, run: ClaudeRun, ref: ProcessRef) => {

@@ -1,6 +1,5 @@
 import type { Clock } from '../../base/clock.ts'
 import type { Db } from '../../base/db/db.ts'
-import { changesBetween, risksOf } from './changes.ts'
 import { isInFolder } from './paths.ts'
 import type {
   ChangeKind,
@@ -10,6 +9,7 @@ import type {
   Project,
   ProjectChange,
   ProjectFacts,
+  ProjectRisk,
 } from './types.ts'
 
 type Row = {
@@ -29,6 +29,25 @@ const MAX_PER_HOST = 2000
 const KEEP_MS = 365 * 86_400_000
 
 export type ProjectStore = ReturnType<typeof createProjectStore>
+
+/** The ways in which work in this project could be lost. */
+const risksOf = ({ git, backup }: ProjectFacts): ProjectRisk[] => [
+  ...(git?.uncommitted || git?.stashes ? (['uncommitted'] as const) : []),
+  ...(git?.unpushed ? (['unpushed'] as const) : []),
+  ...(backup === 'no' ? (['no-backup'] as const) : []),
+]
+
+/** What the history records when a scan finds `now` where the registry has `before`. */
+const changesBetween = (before: Project | undefined, now: ProjectFacts): ChangeKind[] => {
+  if (!before || before.goneAt !== undefined) return ['new']
+  const begun = risksOf(now).filter((risk) => !before.risks.includes(risk))
+  return hasChanged(before, now) ? ['changed', ...begun] : begun
+}
+
+const hasChanged = (before: ProjectFacts, now: ProjectFacts) =>
+  before.modifiedAt !== now.modifiedAt ||
+  before.markers.join() !== now.markers.join() ||
+  Boolean(before.git?.commit && now.git?.commit && before.git.commit !== now.git.commit)
 
 /** The registry of projects with its history. */
 export const createProjectStore = ({ db, clock }: { db: Db; clock: Clock }) => {

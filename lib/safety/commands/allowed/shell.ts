@@ -1,5 +1,4 @@
 /** Small programs and built-ins of the shell, terminal sessions, and versions of interpreters. */
-import { isPlainPrintf } from '../languages/printf.ts'
 import { rewriteTmuxFormat } from '../languages/templates.ts'
 import { readOnly, rootOnly } from '../read-only-rule.ts'
 import { argumentsOf, type CommandRule, type ParsedArguments } from '../rule.ts'
@@ -18,6 +17,15 @@ const versions = (flag: string, names: string): CommandRule[] =>
     .map((name) =>
       readOnly(name, flag, '', [`${name} ${flag}`], [name, `${name} ${flag} x`], { needs: flag }),
     )
+
+/**
+ * Formats of printf that only print. In bash, `-v` and `%n` set variables, and `-v 'a[$(id)]'` runs a
+ * command. Some shells calculate the arguments of `%d`, so they must be plain numbers.
+ */
+const isPlainPrintf = ([format = '', ...values]: readonly string[]): boolean =>
+  /^(?!-)(?:[^%]|%%|%[-+ #0]*\d{0,3}(?:\.\d{1,3})?[bcdeEfgGioqsuxX])*$/.test(format) &&
+  (/^(?:[^%]|%%|%[^%a-zA-Z]*[bcqs])*$/.test(format) ||
+    values.every((value) => /^[\w.+ :-]*$/.test(value)))
 
 export const shell: readonly CommandRule[] = [
   ...['tmux ls', 'tmux list-sessions'].map((name) =>

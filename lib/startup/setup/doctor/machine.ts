@@ -5,14 +5,16 @@ import { createServer } from 'node:net'
 import { dirname, join } from 'node:path'
 import type { Config } from '../../../base/config/config.ts'
 import { inCopy } from '../../../base/db/attachments.ts'
-import { openDb } from '../../../base/db/db.ts'
+import { NIGHTLY_BACKUP } from '../../../base/db/backup-nightly.ts'
+import { type Db, openDb } from '../../../base/db/db.ts'
 import { holderOf } from '../../../base/db/lock.ts'
 import { schemaVersion } from '../../../base/db/migrate.ts'
-import { age, bytes } from '../../../base/format.ts'
-import { checkAuditLog } from './audit.ts'
+import { age, bytes, dateTime } from '../../../base/format.ts'
+import { lastOf } from '../../../base/periodic/timer.ts'
+import { HEARTBEAT } from '../../../incidents/alerts/heartbeat.ts'
+import type { ChainResult } from '../../../safety/audit/chain.ts'
 import type { DoctorOptions } from './doctor.ts'
 import { bad, checked, type DoctorFinding, ok, warn } from './finding.ts'
-import { checkTasks } from './self-care.ts'
 
 const MIN_NODE_VERSION = 20
 const FREE_WARN_BYTES = 1024 ** 3
@@ -101,6 +103,60 @@ const checkServer = async (
   return holder
     ? warn('server', `${data} is in use by ${holder}, which does not answer on its control socket.`)
     : ok('server', 'No server is running on this data folder.')
+}
+
+/** Checks the audit log: whether it is intact, and which rows were deleted or only counted. */
+const checkAuditLog = async (
+  file: string,
+  { timeZone }: Config,
+  { verifyAuditLog }: DoctorOptions,
+): Promise<DoctorFinding> => {
+  const verdict = await verifyAuditLog(file)
+  const deleted = verdict.forgotten
+  const text = [
+    verdict.ok ? `${verdict.rows} rows, intact.` : describeBreak(verdict, timeZone),
+    ...(verdict.trusted
+      ? [
+          `Rows up to ${verdict.trusted.id} were verified on ${dateTime(verdict.trusted.at, timeZone)} and are only counted now. To verify all: --full.`,
+        ]
+      : []),
+    ...(deleted
+      ? [
+          `Rows before ${deleted.through + 1} were deleted by retention on ${dateTime(deleted.at, timeZone)}.`,
+        ]
+      : []),
+  ].join(' ')
+  return verdict.ok
+    ? ok('audit log', text)
+    : bad('audit log', text, 'Compare it with a backup. The rows before this one are intact.')
+}
+
+const describeBreak = ({ brokenAt, why, at }: ChainResult, timeZone: string): string => {
+  const time = at === undefined ? 'unknown' : dateTime(at, timeZone)
+  if (why === 'missing')
+    return `Row ${brokenAt} is missing; the row before it is from ${time}. It was deleted by hand, or the disk is faulty.`
+  if (why === 'anchor')
+    return `The deleted rows do not match row ${brokenAt} (${time}): somebody deleted rows by hand.`
+  return `Row ${brokenAt} from ${time} does not match the row before it. It was changed by hand, or the disk is faulty.`
+}
+
+/** Checks how the nightly backup and the heartbeat ended last. */
+const checkTasks = (db: Db, { backups }: Config): DoctorFinding[] => {
+  const [backup = 'ok', heartbeat = 'ok'] = [NIGHTLY_BACKUP, HEARTBEAT].map(
+    (task) => lastOf(db, task).lastResult,
+  )
+  const findings: DoctorFinding[] = []
+  if (backup !== 'ok' && backups.count > 0)
+    findings.push(
+      bad(
+        'nightly backup',
+        backup,
+        'Make room, or correct backups.folder. It is tried every hour.',
+      ),
+    )
+  if (heartbeat !== 'ok')
+    findings.push(warn('heartbeat', heartbeat, 'jarvis secret set heartbeat-url'))
+  return findings
 }
 
 /** Checks the integrity, schema version, audit log and last backup of the database. */
