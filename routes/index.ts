@@ -3,7 +3,7 @@
 import { Hono, type MiddlewareHandler } from 'hono'
 import { TrieRouter } from 'hono/router/trie-router'
 import { getPath } from 'hono/utils/url'
-import { messageOf } from '../lib/base/errors.ts'
+import { AppError, messageOf } from '../lib/base/errors.ts'
 import { paths } from '../lib/base/urls.ts'
 import { metricsOf } from './api/metrics.ts'
 import * as essentials from './areas/essentials.ts'
@@ -11,11 +11,11 @@ import { compress } from './compress.ts'
 import type { App, AppContext, HttpEnv } from './context.ts'
 import { createFailures } from './http/errors.ts'
 import { guard } from './http/guard.ts'
+import { isSafe } from './http/origin.ts'
 import { withoutPushSlash } from './http/push-path.ts'
 import { type AllRoutes, bindRoutes, type Route } from './http/route.ts'
 import { endpointMeant } from './http/suggest-links.ts'
 import { taintReaders } from './safety/taint-token.ts'
-import { onlySetup } from './setup/only-setup.ts'
 
 type Area = {
   /** The first words of its paths: `audit` for `/audit.csv` and `/audit/check`. */
@@ -81,6 +81,16 @@ export const routesFor = (path: string): Promise<Route[]> => {
 }
 
 const pathOf = (request: Request): string => withoutPushSlash(getPath(request))
+
+/** Without a cluster, only login, set-up and STOP are available. */
+const onlySetup = (): MiddlewareHandler<HttpEnv> => async (c, next) => {
+  const route = c.get('route')
+  if (route && (route.scope === 'none' || route.duringSetup)) return next()
+  if (isSafe(c.req.method)) return c.redirect(paths.setup(), 303)
+  throw new AppError('conflict', 'There is no cluster yet.', {
+    next: `Set it up first: ${paths.setup()}`,
+  })
+}
 
 /** Passes each request to the router for the first word of its path. All routers share the middleware. */
 export const createSite = (app: AppContext): App => {

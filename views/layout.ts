@@ -9,7 +9,6 @@ import { may, type SafetyBadge } from './components/automation-badge.ts'
 import { stopSwitch } from './components/button.ts'
 import { sprite } from './components/icons.ts'
 import { moment } from './components/labels.ts'
-import { feed, feedConfig } from './components/live-connection.ts'
 import {
   bar,
   type DisplayMode,
@@ -107,6 +106,24 @@ const planReloading = ({ around, body, live, onward, reloadS }: Page): Reloading
   const clock = timeOfDay(around.now, around.timeZone)
   return { seconds, path: around.here, query: around.query, clock }
 }
+
+/** `morphIgnore`: an open menu stays open. No style of its own, no history: the pages are whole. */
+const CONFIG = JSON.stringify({
+  includeIndicatorCSS: false,
+  history: false,
+  morphIgnore: ['data-htmx-powered', 'open', 'data-waiting'],
+  sse: { connectTimeout: 10_000, reconnectMaxDelay: 5_000 },
+})
+
+/** In the head, before the scripts. */
+const feedConfig = (): Html => html`<meta name="htmx-config" content="${CONFIG}">`
+
+/**
+ * The panels of a page by name; without any it hears of STOP and of the age of all. `since` is the last update
+ * that the page shows already: the stream begins after it.
+ */
+const feed = (panels: readonly string[], since?: string, site?: string): Html =>
+  html`<div id="feed" hidden hx-sse:connect="${paths.live(panels, since, site)}" hx-swap="none" hx-status:4xx="swap:none" hx-status:5xx="swap:none"></div>`
 
 /** Scripts come last and fonts are not preloaded: on a slow line they would hold up the style sheet. */
 const draw = (

@@ -4,11 +4,12 @@ import type { MiddlewareHandler } from 'hono'
 import { matchedRoutes } from 'hono/route'
 import { isFresh } from '../../lib/base/clock.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { Checks } from '../../lib/cluster/checks/checks.ts'
+import type { CheckState } from '../../lib/cluster/checks/types.ts'
 import { eachSite } from '../../lib/cluster/sites/rows.ts'
 import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.ts'
 import { backupServerMetrics } from '../backup-servers/metrics.ts'
 import { backupMetrics } from '../backups/metrics.ts'
-import { checkMetrics } from '../checks/metrics.ts'
 import type { AppContext, HttpEnv } from '../context.ts'
 import { type Ctx, sendFile } from '../http/respond.ts'
 import { route } from '../http/route.ts'
@@ -48,6 +49,31 @@ export const showMetrics = route(
   },
   ({ c }, app) => metricsOf(app).show(c),
 )
+
+const checkMetrics = (checks: Checks): PrometheusMetric[] => {
+  const states = checks.list()
+  const gauge = (name: string, help: string, read: (state: CheckState) => number | undefined) =>
+    metric(
+      `jarvis_check_${name}`,
+      'gauge',
+      help,
+      states.map((state): MetricSample => {
+        const { name: check, type, guest } = state.check
+        return [{ check, type, ...(guest && { guest }) }, read(state)]
+      }),
+    )
+  const inSeconds = (ms: number | undefined) => (ms === undefined ? undefined : ms / 1000)
+  return [
+    gauge('up', '1 if the service check passes.', ({ status }) =>
+      status === 'pending' ? undefined : Number(status === 'up'),
+    ),
+    gauge('paused', '1 if the check is paused.', ({ isPaused }) => (isPaused ? 1 : 0)),
+    gauge('response_seconds', 'Response time of the last run.', ({ last }) => inSeconds(last?.ms)),
+    gauge('certificate_expiry_seconds', 'When the certificate expires.', ({ last }) =>
+      inSeconds(last?.certificate?.until),
+    ),
+  ]
+}
 
 const createMetrics = (app: AppContext): Metrics => {
   const startedAt = app.clock.now()

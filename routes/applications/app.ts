@@ -2,11 +2,13 @@
 import * as z from 'zod'
 import { days } from '../../lib/base/clock.ts'
 import { parseKey } from '../../lib/base/keys.ts'
+import { isBelow } from '../../lib/base/sanitize.ts'
 import { keyIn, refIn } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { toApplicationJson } from '../../lib/cluster/applications/json.ts'
 import type { JudgedApplication } from '../../lib/cluster/applications/types.ts'
 import { isFileOf } from '../../lib/cluster/changes/services/compare.ts'
+import type { ServiceState } from '../../lib/cluster/changes/services/types.ts'
 import { findMachine } from '../../lib/cluster/state/machines.ts'
 import type { TrialInput } from '../../lib/jobs/trials/types.ts'
 import { listWaysBack } from '../../lib/jobs/versions/ways-back.ts'
@@ -20,7 +22,7 @@ import {
 } from '../../views/applications/app.ts'
 import { measureAvailability, SHOWN_DAYS } from '../../views/applications/availability.ts'
 import { listEntries } from '../../views/applications/history.ts'
-import { listAssurances } from '../../views/applications/protection.ts'
+import { listAssurances, type ProtectionView } from '../../views/applications/protection.ts'
 import type { SettingsForms } from '../../views/applications/settings.ts'
 import { appsRevision, listTiles } from '../../views/applications/tiles.ts'
 import { hasUpdate } from '../../views/applications/update.ts'
@@ -29,6 +31,7 @@ import { judged } from '../../views/checks/state.ts'
 import type { PageBody } from '../../views/cluster/page-header.ts'
 import { iso } from '../../views/components/panel-frame.ts'
 import { application as applicationSchema } from '../api/applications.ts'
+import { createJudge } from '../backups/judge.ts'
 import { proposalsOf } from '../checks/checks.ts'
 import { extraOf } from '../cluster/panel-data.ts'
 import type { AppContext } from '../context.ts'
@@ -39,7 +42,6 @@ import { readLeaveAlone } from '../incidents/left-alone.ts'
 import { createAddressFinder, readAddresses } from './addresses.ts'
 import { APP_PARAMS, findApplication, NO_SUCH_APP } from './find.ts'
 import { isIncidentOf, readPast } from './history.ts'
-import { readProtection } from './protection.ts'
 import { appRow, toAppRow, usage } from './schemas.ts'
 import { createUpdateFinder } from './updates.ts'
 import { readUsage } from './usage.ts'
@@ -126,6 +128,54 @@ const listFiles = (
     .sort(
       (a, b) => rank(a) - rank(b) || a.split('/').length - b.split('/').length || (a < b ? -1 : 1),
     )
+}
+
+const MOST_FOLDERS = 8
+
+/** A container sees only its volumes. A unit may use any mount of its machine, so all count for it. */
+const selectUsed = (mounts: readonly string[], services: readonly ServiceState[]): string[] => {
+  if (services.length === 0 || services.some(({ volumes }) => !volumes)) return [...mounts]
+  const volumes = services.flatMap((one) => one.volumes ?? [])
+  return mounts.flatMap((mount) =>
+    volumes.some((one) => isBelow(mount, one))
+      ? mount
+      : volumes.filter((one) => isBelow(one, mount)),
+  )
+}
+
+/** Gathers what Jarvis could put back for an application, and which of its data no backup covers. */
+const readProtection = (
+  app: AppContext,
+  application: JudgedApplication,
+): ProtectionView | undefined => {
+  const { site, machine } = application
+  if (!machine) return undefined
+  const { changes, inventory } = app.sites.of(site)
+  const { kind, ref } = parseKey(machine)
+  const vmid = Number(ref)
+  const services = (changes.surveyOf(machine)?.services ?? []).filter(({ name }) =>
+    application.services.some((one) => one.name === name),
+  )
+  const { leftOut = [], mountPoints = {} } = inventory.of(vmid) ?? {}
+  const mounts = [
+    ...leftOut.flatMap((key) => mountPoints[key] ?? []),
+    ...services.flatMap(({ shares = [] }) => shares),
+  ]
+  const backup = app.cluster
+    .snapshot()
+    .backups.find((one) => one.site === site && one.vmid === vmid)
+  return {
+    ref: refIn(site, ref),
+    isOnNode: kind === 'node',
+    waysBack: listWaysBack(app.clusterJobs, application),
+    isSurveyed: services.length > 0,
+    keepsCopies: changes.copies.isOn(),
+    keepsVersions: app.clusterJobs.versionConsent.read() === true,
+    backup: backup && createJudge(app)(backup),
+    isVital: kind === 'guest' && app.clusterJobs.isVital(site, vmid),
+    folders: [...new Set(selectUsed(mounts, services))].slice(0, MOST_FOLDERS),
+    disks: leftOut.filter((key) => !mountPoints[key]),
+  }
 }
 
 const readPage = (

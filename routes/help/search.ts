@@ -4,7 +4,7 @@ import * as z from 'zod'
 import { paths } from '../../lib/base/urls.ts'
 import { type Caller, covers } from '../../lib/safety/accounts/auth.ts'
 import { taintOfNames } from '../../lib/safety/instruction-names.ts'
-import { menuOf } from '../../views/help/more.ts'
+import { type Menu, menuOf } from '../../views/help/more.ts'
 import { MAX_QUERY } from '../../views/help/palette.ts'
 import { searchPage, searchText } from '../../views/help/search.ts'
 import {
@@ -17,13 +17,16 @@ import {
   type SearchEntry,
   serviceEntries,
 } from '../../views/help/search-entries.ts'
+import { placesOf } from '../../views/places.ts'
+import { lookOf } from '../account/appearance.ts'
 import { containersOf } from '../checks/containers.ts'
 import { extraOf } from '../cluster/panel-data.ts'
 import type { AppContext } from '../context.ts'
 import { mayOpen } from '../http/guard.ts'
+import type { Ctx } from '../http/respond.ts'
 import { type AllRoutes, pageTypes, type Route, route } from '../http/route.ts'
 import { manualEntries } from './manual-files.ts'
-import { readMenu } from './more.ts'
+import { listUnused } from './unused.ts'
 
 const MAX_RESULTS = 40
 const MAX_SECTIONS = 8
@@ -50,6 +53,17 @@ export const searchResults = () =>
       }),
     ),
   })
+
+/** The declarations of `routes` say which pages the caller may open. */
+const readMenu = (c: Ctx, app: AppContext, caller: Caller, routes: readonly Route[]): Menu => ({
+  places: placesOf({ mode: app.config.mode, here: paths.search(), unused: listUnused(app) }).filter(
+    ({ href }) => mayOpen(caller, href, routes),
+  ),
+  snapshot: app.cluster.snapshot(),
+  extra: extraOf(app, false, caller),
+  look: lookOf(c) ?? 'hud',
+  who: caller.name,
+})
 
 /** `site` gives all routes, whose declarations say which pages a caller may open. */
 export const createSearch = (site: AllRoutes): Route =>

@@ -1,5 +1,6 @@
 /** Mails a summary of a conversation that changed something: by itself, by a button, or asked in words. */
 
+import * as z from 'zod'
 import type { ChatSession, ChatSessions } from '../../lib/assistant/chat/sessions.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -11,7 +12,6 @@ import { baseOf } from '../http/public-url.ts'
 import { idFrom } from '../http/request.ts'
 import { route } from '../http/route.ts'
 import { type ReportContext, reportNow } from './report.ts'
-import * as schemas from './schemas.ts'
 
 export type SessionContext = ReportContext &
   Pick<AppContext, 'alerts' | 'tools'> & { sessions: ChatSessions }
@@ -58,7 +58,7 @@ export const send = route(
     summary: 'Mails a summary of the conversation to the channels that want summaries.',
     params: { id: 'The number of the conversation.' },
     body: noFields,
-    response: schemas.summarised,
+    response: () => z.strictObject({ conversation: z.number(), actions: z.number() }),
     outcomes: {
       404: 'You have no conversation with this number.',
       409: 'No channel wants summaries, or nothing was said since the last one.',

@@ -1,31 +1,74 @@
+import { join } from 'node:path'
 import * as z from 'zod'
 import { minutes } from '../../lib/base/clock.ts'
+import { readMigrations } from '../../lib/base/db/migrate.ts'
 import { AppError, toAppError } from '../../lib/base/errors.ts'
 import { siteNamed } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { createConsent } from '../../lib/jobs/versions/consent.ts'
+import { levels } from '../../lib/safety/levels.ts'
+import { newestBackup, runChecks, runtime } from '../../lib/startup/setup/doctor/doctor.ts'
 import type { Shortfalls } from '../../lib/startup/setup/wizard/accept.ts'
 import { isStage, stages, type WizardStage } from '../../lib/startup/setup/wizard/state.ts'
 import type { Wizard } from '../../lib/startup/setup/wizard/wizard.ts'
 import { addressPage } from '../../views/setup/address.ts'
 import { planPage } from '../../views/setup/plan.ts'
 import { savedPage } from '../../views/setup/saved.ts'
-import { connectPage } from '../../views/setup/status.ts'
+import { checksPage, connectionPage, connectPage } from '../../views/setup/status.ts'
 import { neverCompress } from '../compress.ts'
-import type { AppContext as Options } from '../context.ts'
+import type { AppContext, AppContext as Options } from '../context.ts'
 import { statusOf } from '../http/errors.ts'
 import { maybe, text } from '../http/fields.ts'
 import { personIn } from '../http/request.ts'
-import { type Ctx, sendPage } from '../http/respond.ts'
+import { type Ctx, formOf, sendPage, sendUndeclaredJson, varies } from '../http/respond.ts'
 import { route } from '../http/route.ts'
 import type { FormFields } from '../http/validate.ts'
+import { briefSafety } from '../safety/status.ts'
 import { canEnterDemo, canLeaveDemo } from './demo.ts'
 import { answersIn, tokensIn } from './fields.ts'
 import { recordCommands, recordWrite } from './record.ts'
 import { sendRestarting } from './restarting.ts'
 import { singleSteps } from './single-steps.ts'
 import { demandIdle } from './sites.ts'
-import { showChecks, showConnection } from './status.ts'
+
+/** `GET /setup` if a cluster is connected. Changes nothing. */
+const showConnection = (c: Ctx, app: AppContext) => {
+  const { cluster, clusters, file } = app.config
+  if (clusters.some(({ id }) => id !== undefined)) return c.redirect(paths.sites(), 303)
+  return sendPage(
+    c,
+    app,
+    connectionPage({
+      file,
+      name: app.cluster.snapshot().cluster.name,
+      nodes: (cluster?.nodes ?? []).map((n) => ({ ...n, mac: n.mac ?? app.macOf?.(n.name) })),
+      ca: cluster?.ca !== undefined,
+      tokens: (cluster?.tokens ?? []).map(({ id, roles }) => ({ id, roles })),
+    }),
+  )
+}
+
+/**
+ * `GET /setup/checks`: the report of `jarvis doctor`. It reads from every node, so it may take
+ * seconds.
+ */
+const showChecks = async (c: Ctx, app: AppContext) => {
+  const { config, clock, auditLog } = app
+  const findings = await runChecks({
+    config: () => config,
+    clock,
+    runtime: runtime(),
+    server: async () => ({ pid: process.pid, safety: briefSafety(app) }),
+    safety: async () => undefined,
+    levels,
+    newest: readMigrations(join(config.root, 'migrations')).length,
+    verifyAuditLog: async () => (await auditLog.check(c.get('caller')?.name ?? 'somebody')).verdict,
+    lastBackup: async () => newestBackup(auditLog),
+  })
+  varies(c)
+  if (formOf(c) !== 'html') return sendUndeclaredJson(c, { findings })
+  return sendPage(c, app, checksPage(findings))
+}
 
 export const showSetup = route(
   {

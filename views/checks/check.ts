@@ -1,7 +1,7 @@
 /** One check: its state, uptime and response times, and for admins its form. */
 import { html } from 'hono/html'
 import { days, hours } from '../../lib/base/clock.ts'
-import { dateTime, duration } from '../../lib/base/format.ts'
+import { age, dateTime, duration } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { CheckProposal } from '../../lib/cluster/checks/proposals.ts'
 import type { Check, CheckHour, CheckOutage, PastResult } from '../../lib/cluster/checks/types.ts'
@@ -9,14 +9,13 @@ import { curveBody, graphAssets } from '../cluster/graphs.ts'
 import { head, type PageBody, pairLines, pairs } from '../cluster/page-header.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { button, linkButton } from '../components/button.ts'
-import { iso } from '../components/panel-frame.ts'
+import { glyph } from '../components/icons.ts'
+import { iso, isoOr } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import { type LeaveAlone, leaveAlone, leftAloneNotes } from '../incidents/leave-alone.ts'
 import type { Html } from '../layout.ts'
-import { advicePanel } from './advice.ts'
 import { type CheckForm, checkForm, storedPanel } from './form.ts'
 import { type CheckMaintenance, maintenanceFacts } from './maintenance.ts'
-import { outageJson, outageLines, outagesPart } from './outages.ts'
 import { resultJson, resultLines, resultsBar } from './results.ts'
 import {
   checkJson,
@@ -101,6 +100,67 @@ const periodsOf = ({ history, now }: CheckPage) => [
   { words: 'Last 24 hours', spans: spansOf(history, now, hours(1), 24) },
   { words: 'Last 90 days', spans: spansOf(history, now, days(1), 90) },
 ]
+
+const offerOf = ({ id, name, address, port }: CheckProposal, next: string): Html =>
+  html`<form class="steps" method="post" action="${paths.checkProposals()}"><input type="hidden" name="next" value="${next}"><input type="hidden" name="id" value="${id}">
+<span>${shown(name)} listens at <code>${shown(address)}</code>, port ${port}.</span>${button({ text: 'Add this check', label: `Add this check: ${shown(name)}`, kind: 'primary' })}</form>`
+
+/** `proposals`: of its guest. `next`: the page to return to. */
+const advicePanel = (advice: string, proposals: readonly CheckProposal[], next: string): Html =>
+  storedPanel(
+    'advice',
+    'What to do',
+    html`<p class="warn">${glyph('attention')} ${shown(advice)}</p>${
+      proposals.length > 0
+        ? html`<p>Jarvis can ask the guest at its own address:</p>${proposals.map((one) => offerOf(one, next))}`
+        : ''
+    }`,
+  )
+
+type Moment = { now: number; timeZone: string }
+
+/** A flapping service can have hundreds. */
+const MOST_SHOWN = 20
+const NONE = 'No outages in the last 90 days.'
+
+const cellsOf = ({ from, until, reason }: CheckOutage, { now, timeZone }: Moment) => ({
+  start: dateTime(from, timeZone).slice(0, 16),
+  length: until === undefined ? `${age(from, now)} so far` : age(from, until),
+  reason: shown(reason),
+})
+
+const tableOf = (outages: readonly CheckOutage[], moment: Moment): Html =>
+  html`<table class="plain outages"><thead><tr><th scope="col">Start</th><th scope="col">Length</th><th scope="col">Reason</th></tr></thead><tbody>${outages.map(
+    (outage) => {
+      const { start, length, reason } = cellsOf(outage, moment)
+      return html`<tr><td>${start}</td><td>${length}</td><td>${reason}</td></tr>`
+    },
+  )}</tbody></table>`
+
+const outagesPart = (outages: readonly CheckOutage[], moment: Moment): Html => {
+  if (outages.length === 0) return html`<p class="note">${NONE}</p>`
+  const earlier = outages.slice(MOST_SHOWN)
+  return html`${tableOf(outages.slice(0, MOST_SHOWN), moment)}${
+    earlier.length > 0
+      ? html`<details><summary>Earlier outages</summary>${tableOf(earlier, moment)}</details>`
+      : ''
+  }`
+}
+
+const outageLines = (outages: readonly CheckOutage[], moment: Moment): string[] => [
+  outages.length === 0 ? NONE : 'Outages',
+  ...outages.map((outage) => {
+    const { start, length, reason } = cellsOf(outage, moment)
+    return `  ${start}  ${length}  ${reason}`
+  }),
+]
+
+const outageJson = ({ from, until, reason }: CheckOutage, now: number) => ({
+  start: iso(from),
+  end: isoOr(until),
+  lengthS: Math.max(0, Math.round(((until ?? now) - from) / 1000)),
+  reason: shown(reason),
+})
 
 export const checkPage = (m: CheckPage): PageBody => {
   const title = shown(m.check.name)

@@ -17,7 +17,6 @@ import { button, linkButton, reasoned } from '../components/button.ts'
 import { panel } from '../components/panel.ts'
 import { columns } from '../components/text-table.ts'
 import type { Html } from '../layout.ts'
-import { contextFileList, ruleList } from './context.ts'
 import { changeLabels, hostLabel, warningsOf } from './labels.ts'
 
 export const PROJECT_FILTERS = ['uncommitted', 'unpushed', 'no-backup', 'gone'] as const
@@ -45,6 +44,22 @@ const MAX_ROWS = 200
 /** A panel with stored data, which has no age of its own. */
 export const section = (id: string, title: string, body: Html): Html =>
   panel({ id, title, body, now: 0, state: 'fresh', limit: Number.POSITIVE_INFINITY })
+
+const ruleList = (rules: string[]): Html =>
+  rules.length === 0
+    ? nothing('No rules yet. Add projects.placement to jarvis.yaml to get advice.')
+    : html`<ul class="project-list">${rules.map((rule) => html`<li>${rule}</li>`)}</ul>`
+
+/** `files` as last seen; undefined if none are configured. */
+const contextFileList = (files: CheckedFile[] | undefined, mayAct: boolean): Html => {
+  if (!files)
+    return nothing(
+      'Jarvis can keep a CLAUDE.md or AGENTS.md on each node, over SSH. Add projects.contextFiles to jarvis.yaml.',
+    )
+  return html`<p class="dim">${files.length === 0 ? 'Not checked since Jarvis started.' : 'At the last check:'}</p>
+<ul class="project-list">${files.map(({ state, sentence }) => html`<li class="${state === 'current' ? '' : 'at-risk'}">${sentence}</li>`)}</ul>
+${mayAct ? html`<form method="post" action="${paths.contextFiles()}">${button({ text: 'Update the files' })}</form>` : ''}`
+}
 
 export const projectsPage = (m: ProjectsPage): PageBody => ({
   title: 'Projects',

@@ -8,34 +8,55 @@ import { keyOf } from '../../lib/base/keys.ts'
 import { cut, width } from '../../lib/base/output/columns.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import type { ClusterSnapshot, GuestState, StorageState } from '../../lib/cluster/state/types.ts'
+import type { Incident } from '../../lib/incidents/store.ts'
 import { judged } from '../checks/state.ts'
 import { type HeadlineTone, partsOf, sentenceOf, stepWords } from '../cluster/headline.ts'
 import { moment, part } from '../components/labels.ts'
 import { shown } from '../components/safe-text.ts'
 import { taskTypeWords } from '../components/task-types.ts'
 import { columns, fillLines, type TextColumn, wrapText } from '../components/text-table.ts'
-import type {
-  Band,
-  Wall,
-  WallHead,
-  WallMoment,
-  WallName,
-  WallNode,
-  WallSign,
+import {
+  type Band,
+  letterOf,
+  type Wall,
+  type WallHead,
+  type WallMoment,
+  type WallName,
+  type WallNode,
+  type WallRail,
+  type WallSign,
 } from '../components/wall-screen.ts'
-import { letterOf } from '../components/wall-screen.ts'
 import { type HistoryRow, historyOf } from '../panels/history.ts'
 import { type ProblemSigns, signFor, signsOf } from '../panels/problem-signs.ts'
 import type { PanelData } from '../panels/types.ts'
 import { checkSigns } from '../panels/wall.ts'
 import { shareRoom } from './grid.ts'
-import { railsOf } from './repair.ts'
 import { isSilent, tilesOf } from './tiles.ts'
 
 const NAME_COLUMNS = 64
 /** What fits into a line at 34 px beside the clock, and across the page. */
 const REST_COLUMNS = 52
 const NEWS_COLUMNS = 72
+
+const isRepaired = ({ state }: Incident) => state === 'acting' || state === 'verifying'
+
+/**
+ * The rails of the most urgent incident, or of one whose problem has just gone. Undefined if nothing is
+ * repaired, or if they could be taken for the repair of another problem in the headline.
+ */
+const railsOf = (data: PanelData): WallRail[] | undefined => {
+  const [worst] = data.problems?.filter(({ severity }) => severity !== 'info') ?? []
+  const incident = worst
+    ? data.incidents?.open.find(({ id }) => id === worst.incident)
+    : data.clearing?.find(isRepaired)
+  if (!incident || !isRepaired(incident)) return undefined
+  const isActing = incident.state === 'acting'
+  return [
+    { text: `detected ${moment(incident.seenSince, data)}`, share: 1 },
+    isActing ? { text: 'repairing', share: 0.5 } : { text: 'repair ended', share: 1 },
+    { text: 'verifying', share: isActing ? 0 : 0.5 },
+  ]
+}
 
 export const wallOf = (snapshot: ClusterSnapshot, extra: PanelData): Wall => {
   const head = headOf(snapshot, extra)
