@@ -27,6 +27,8 @@ export type Container = Running & {
   restarts: number
   /** It ends right after each start, and Docker restarts it until it is stopped. */
   crashes?: boolean
+  /** It runs with `--rm`. */
+  isShortLived?: boolean
   /** Docker has failed to start it, with this error. */
   startError?: string | undefined
   /** Memory in use, in bytes. */

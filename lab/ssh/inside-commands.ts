@@ -256,7 +256,11 @@ const scripts = new Map<string | undefined, Script>([
   ['ask-protocol', (args, guest, _, world) => askProtocol(args, guest, world)],
   ['read-ports', (_, guest) => ({ out: readRules(guest) })],
   ['virtual-hosts', virtualHosts],
-  ['short-lived-containers', () => lines()],
+  [
+    'short-lived-containers',
+    (names, _guest, _, { docker }) =>
+      lines(...names.filter((one) => docker.find(one)?.isShortLived)),
+  ],
   ['ask-port', (args, guest, _, world) => askPort(args, guest, world)],
   ...Object.entries(imageScripts),
   ...Object.entries(fileScripts),

@@ -2,6 +2,7 @@
 import * as assert from 'uvu/assert'
 import { propertiesOf } from '../../../lib/cluster/inside/unit-properties.ts'
 import { CONTROL_SERVICE, SHOW_UNIT } from '../../../lib/cluster/service-control.ts'
+import { rulesKind } from '../../../lib/jobs/trials/baseline/rules.ts'
 import { readRuns, startServices } from '../../../lib/jobs/trials/services.ts'
 import { loneStep } from '../../support/job-step.ts'
 import { realNodeSuite } from '../../support/real-node.ts'
@@ -30,6 +31,22 @@ test('a restart wakes a stopped process, so that it need not wait for ExecStop',
   const now = await show('shop')
   assert.is(now.ActiveState, 'active')
   assert.is.not(now.InvocationID, before.InvocationID)
+})
+
+test('the unit of a tunnel is stopped and disabled, and its undo enables it again, each also twice', async () => {
+  await writeUnit(
+    'tunnel@',
+    '[Service]\\nExecStart=sleep 600\\n[Install]\\nWantedBy=multi-user.target',
+  )
+  await sh('systemctl enable --now tunnel@wg0')
+  const trial = { ...run, site: { ssh, changes: {} }, folder: '/var/backups/job' }
+  const lines = ['unit tunnel@wg0.service']
+  const describe = () => call('systemctl is-enabled tunnel@wg0; systemctl is-active tunnel@wg0; :')
+  await rulesKind.keep(trial, lines)
+  for (const _ of [1, 2]) await rulesKind.change(trial, lines)
+  assert.is(await describe(), 'disabled\ninactive')
+  for (const _ of [1, 2]) await rulesKind.undo(trial, lines)
+  assert.is(await describe(), 'enabled\nactive')
 })
 
 test('a start brings back the units that the stop has taken down', async () => {

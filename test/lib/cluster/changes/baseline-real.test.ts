@@ -5,6 +5,7 @@ import { parseComparison } from '../../../../lib/cluster/changes/baseline/compar
 import { MOST_ENTRIES } from '../../../../lib/cluster/changes/baseline/listing.ts'
 import { BASELINES_IN } from '../../../../lib/cluster/changes/baseline/types.ts'
 import { baselineKind } from '../../../../lib/jobs/trials/baseline/kind.ts'
+import { LOAD_HOST_NAME } from '../../../../lib/jobs/trials/baseline/scripts.ts'
 import { createUndoKind } from '../../../../lib/jobs/trials/undo.ts'
 import { TAKE_BASELINE } from '../../../../lib/jobs/versions/baseline-script.ts'
 import { openBaselineRoot } from '../../../support/baseline-root.ts'
@@ -182,6 +183,12 @@ test('a key that a service needs returns with its link, unless it has been renew
   await baselineKind.keep(run, part)
   await baselineKind.change(run, part)
   assert.is(describeDisk(), sound)
+})
+
+test('a host name takes effect without a boot, but an empty one does not', () => {
+  const load = (name: string): string =>
+    sh(`hostname before; printf '${name}' >/etc/hostname; (${LOAD_HOST_NAME}); hostname`)
+  assert.equal([load('shop'), load('')], ['end\nshop\n', 'end\nbefore\n'])
 })
 
 test('a link with another target is told from a changed file', () => {

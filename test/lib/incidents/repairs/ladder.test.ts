@@ -80,6 +80,16 @@ test('the restart of Docker names what else it interrupts, and ends the outage',
   assert.equal(stage.jobs.open(), [])
 })
 
+test('Docker is not restarted while that would delete a container, and the reboot follows', async () => {
+  const { stage, fail, climb, press, step, until } = await openImmich()
+  stage.world.docker.find('uptime-kuma').isShortLived = true
+  fail({ answers: 500 })
+  await climb(RUNGS.slice(0, 2))
+  await press()
+  await until(() => step()?.button?.text === RUNGS[3])
+  assert.match(step().text, 'Docker would delete uptime-kuma, because it runs with --rm.')
+})
+
 test('Docker is not restarted for an application that runs without it', async () => {
   const { stage } = await openChecked(open, ['home'])
   await stage.pass(minutes(1))
