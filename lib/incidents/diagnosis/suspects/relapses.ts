@@ -2,6 +2,7 @@
 
 import { hours } from '../../../base/clock.ts'
 import { isKeyOf } from '../../../base/keys.ts'
+import { CORE } from '../../../cluster/inside/home-assistant.ts'
 import { isSameService } from '../evidence/target.ts'
 import { liesElsewhere } from '../reasons.ts'
 import { listDiagnoses } from '../record.ts'
@@ -21,17 +22,26 @@ export const listRelapseSuspects = (problem: FailingProblem, scene: OutageScene)
   if (!scene.changes || !survey || !known || !cause || liesElsewhere(cause) || failedNeed) return []
   const firstAt = scene.relapsesSince?.(problem)
   if (firstAt === undefined) return []
-  const open = listOpenChanges({
-    // A start that has worked for some minutes has proved nothing about such a failure.
-    service: { ...known, provedAt: firstAt - OUTLASTS_MS },
-    survey,
-    changes: scene.changes.of(machine).filter((change) => !scene.isOwnRepair?.(machine, change)),
-    copies: scene.changes.copies,
-    passedAt: findPassedAt(problem, scene),
-    error: '',
-    flaw: undefined,
-    closedPorts: [],
-  })
+  const { copies } = scene.changes
+  const changes = scene.changes.of(machine).filter((one) => !scene.isOwnRepair?.(machine, one))
+  // The add-ons of Home Assistant work inside Core through their integrations.
+  const parts =
+    known.supervised && known.name === CORE
+      ? survey.services.filter((one) => one.supervised)
+      : [known]
+  const open = parts.flatMap((part) =>
+    listOpenChanges({
+      // A start that has worked for some minutes has proved nothing about such a failure.
+      service: { ...part, provedAt: firstAt - OUTLASTS_MS },
+      survey,
+      changes,
+      copies,
+      passedAt: findPassedAt(problem, scene),
+      error: '',
+      flaw: undefined,
+      closedPorts: [],
+    }),
+  )
   // What was changed again after the first failure may have been the cure of that one.
   return open
     .filter(({ isOwn, at }) => isOwn && at <= firstAt)
