@@ -25,7 +25,13 @@ type Backup = {
   addons: Installed[]
 }
 
-export type Job = { name: string; reference: string | null; done: boolean; child_jobs?: Job[] }
+export type Job = {
+  name: string
+  reference: string | null
+  done: boolean
+  created?: string
+  child_jobs?: Job[]
+}
 
 export type LabSupervisor = {
   core: Installed

@@ -174,6 +174,8 @@ export const insideOf = (guest: Guest): LabInside => {
     ...fresh,
     ...last?.inside,
     units,
+    // The boot of a VM checks its file systems.
+    ...(guest.kind === 'qemu' && { readOnly: fresh.readOnly }),
     needsReboot: false,
     shell: undefined,
     installingSince: undefined,

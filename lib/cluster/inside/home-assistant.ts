@@ -1,8 +1,10 @@
 /** Home Assistant's Supervisor creates, starts, updates and removes all containers of its guest. */
 import type { Inside, ServiceOwner, Supervised, Supervisor, SupervisorWork } from './types.ts'
 
+export const SUPERVISOR_CONTAINER = 'hassio_supervisor'
+
 export const hasSupervisor = (containers: readonly { name: string }[] | undefined): boolean =>
-  containers?.some(({ name }) => name === 'hassio_supervisor') === true
+  containers?.some(({ name }) => name === SUPERVISOR_CONTAINER) === true
 
 export const UPDATES_ITSELF =
   'Home Assistant updates itself and its containers. Its updates are under Settings in Home Assistant.'

@@ -28,7 +28,7 @@ supervisor() {
   elif since=$($limit docker container inspect --format '{{.State.StartedAt}}' ${CORE}); then
     $limit docker logs --since "$since" ${CORE} 2>&1 | head -n 300 | grep -qi 'activating recovery mode' && echo '{"recovery_mode":true}'
   fi
-  ask_ha '{jobs: [.jobs[] | select(.done == false) | {name, reference, child_jobs: [.child_jobs[]? | {done}]}]}' jobs info &&
+  ask_ha '{jobs: [.jobs[] | select(.done == false) | {name, reference, created, child_jobs: [.child_jobs[]? | {done}]}]}' jobs info &&
     ask_ha '{version, version_latest, update_available}' core info &&
     ask_ha '{addons: [.addons[] | {slug, name, state, version, version_latest, update_available}]}' addons
 }`
@@ -72,8 +72,9 @@ const parseJob = (job: Fields): SupervisorWork | [] => {
   const isWaiting =
     name.endsWith('_after_problem') && listRows(job.child_jobs).every(({ done }) => done)
   if (!is || isWaiting) return []
-  if (name.startsWith('home_assistant')) return { is, on: CORE }
-  return { is, on: /^(?:addon|app)_/.test(name) ? readWord(job.reference) : undefined }
+  const since = Date.parse(text(job.created) ?? '') || undefined
+  if (name.startsWith('home_assistant')) return { is, since, on: CORE }
+  return { is, since, on: /^(?:addon|app)_/.test(name) ? readWord(job.reference) : undefined }
 }
 
 const parseApplication = (fields: Fields): Supervised => ({

@@ -190,6 +190,8 @@ export type Supervised = {
 export type SupervisorWork = {
   is: 'migration' | 'backup' | 'restore' | 'update' | 'start'
   on?: string | undefined
+  /** When its job was created, by the clock of the guest (ms). */
+  since?: number | undefined
 }
 
 export type Supervisor = {

@@ -22,6 +22,7 @@ import { meaningOf } from './reasons.ts'
 import type { Diagnosis } from './record.ts'
 import { diagnoseRunning } from './running.ts'
 import { diagnoseMode, diagnoseState, diagnoseSupervisorWork } from './state.ts'
+import { SUPERVISOR_STARTS_MS } from './supervisor.ts'
 
 export const diagnose = (evidence: OutageEvidence): Diagnosis => {
   const wrong = diagnoseWrongGuest(evidence)
@@ -85,9 +86,6 @@ const diagnoseService = (
   const mode = service && diagnoseMode(service, inside)
   return diagnoseAddress(evidence) ?? mode ?? diagnoseRunning(evidence, inside, service)
 }
-
-/** The Supervisor of Home Assistant starts its containers one after the other within this time after a boot. */
-const SUPERVISOR_STARTS_MS = minutes(10)
 
 const isLeftToSupervisor = (
   { reason }: FoundCause,

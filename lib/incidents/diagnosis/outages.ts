@@ -33,6 +33,7 @@ import { meaningOf, rankReason } from './reasons.ts'
 import type { Diagnosis, Outage, Restraint } from './record.ts'
 import { isStrong, type Suspect } from './record.ts'
 import type { OutageScene } from './scene.ts'
+import { findSupervisorFault } from './supervisor.ts'
 import { listSuspectsAround } from './suspects/around.ts'
 import { listInsideSuspects } from './suspects/inside.ts'
 import { rankSuspects } from './suspects/rank.ts'
@@ -71,6 +72,7 @@ export const recordChecked = (
     const names = states.map(({ check }) => check.name)
     const key = machineKey(guest)
     const applications = scene.applicationsOf?.(key) ?? []
+    outage.supervisorFault = findSupervisorFault(diagnoses[0]?.service, inside, guest, scene)
     outage.removed = listRemoved(applications, names, inside, () => scene.changes?.of(key) ?? [])
     const gone = diagnoses.find(({ reason }) => reason === 'removed')?.service?.name
     const isKept = ({ kind, state, services }: WorkingVersion): boolean =>
@@ -99,16 +101,18 @@ export const recordUnchecked = (
   const passedAt = (dependents[0] ?? own)?.passedAt
   const diagnosis: Diagnosis = { reason, cause, detail, service }
   const serviceName = nameService(scene.applicationsOf?.(machineKey(guest)), service)
+  const supervisorFault = findSupervisorFault(service, inside, guest, scene)
+  const outage = { checks: [], diagnoses: [diagnosis], passedAt, serviceName, supervisorFault }
   if (cause === 'hangs' && reason !== 'unhealthy') {
     const restraint = restrainRestart(service, guest, dependents, scene)
-    return { checks: [], diagnoses: [diagnosis], restraint, passedAt, serviceName }
+    return { ...outage, restraint }
   }
   if (isBroken)
     diagnosis.flaw = selectOwnFlaw(findError(examinedIn(inside, service), inside, passedAt))
   const { restraint, lacksPolicy } = isDisabled(diagnosis, inside, guest, scene)
     ? { restraint: 'disabled' as const, lacksPolicy: false }
     : restrainUnchecked(service, inside, guest, scene)
-  return { checks: [], diagnoses: [diagnosis], restraint, lacksPolicy, passedAt, serviceName }
+  return { ...outage, restraint, lacksPolicy }
 }
 
 /** Suspects: all changes that may have caused a failure, the likeliest first. */

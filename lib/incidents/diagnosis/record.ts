@@ -82,6 +82,9 @@ export type Restraint =
   | 'may-be-meant' // The service runs cleanly after a change, and only its check fails.
   | 'lacks-nesting' // The unit cannot set up its sandbox.
 
+/** `hangs`: it runs, and does not answer. `stuck`: it answers, but its start or stop of the service does not end. */
+export type SupervisorFault = 'ended' | 'hangs' | 'stuck'
+
 /**
  * A change that may have caused an outage. `named`: the error names it. `first-start`: the service has failed when it
  * first loaded the change. `relapse`: it is the last one before the service began to fail again and again.
@@ -188,6 +191,8 @@ export type Outage = {
   hasDrifted?: boolean | undefined
   /** Docker has made what differs, and makes it again when it starts. */
   isOfDocker?: boolean | undefined
+  /** Home Assistant's Supervisor would take no order for the service. */
+  supervisorFault?: SupervisorFault | undefined
   /** These new lines of that state block the traffic of the service. */
   blockedBy?: readonly string[] | undefined
   /** It answers too late while its node is short of disk speed, CPU or memory. */

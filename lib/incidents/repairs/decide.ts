@@ -141,6 +141,8 @@ const PERSON_MS = minutes(5)
 
 const ADD_LOAD: readonly StepKind[] = ['reboot', 'force-stop', 'search', 'restore']
 
+const OF_SUPERVISOR: readonly StepKind[] = ['service', 'application', 'docker']
+
 const NEVER: OutageDecision = { when: 'never', code: 'cannot-help' }
 const RESTART_FIRST: OutageDecision = { when: 'never', code: 'restart-first' }
 const OTHER_CAUSE: OutageDecision = { when: 'never', code: 'other-cause' }
@@ -188,6 +190,11 @@ const decideByEvidence = (step: StepKind, facts: DecisionFacts): OutageDecision 
   if (outage && (step === 'reboot' || step === 'search')) {
     const { when, code } = decideService(outage, facts)
     if (when === 'at' && code === 'need-is-down') return NEVER
+  }
+  // Every step inside Home Assistant OS passes its Supervisor, which a boot starts anew.
+  if (outage?.supervisorFault) {
+    if (OF_SUPERVISOR.includes(step)) return NEVER
+    if (step === 'reboot') return decideReboot(facts)
   }
   const flaw = outage?.diagnoses[0]?.flaw
   if (flaw && !mayEndWithBoot(flaw)) {
@@ -397,7 +404,8 @@ const decideReboot = (facts: DecisionFacts): OutageDecision => {
     isUnseen(outage) ||
     callsFor('reboot', outage) ||
     (callsFor('force-stop', outage) && isAllowed)
-  const mayStillHelp = outage.hasDrifted || (facts.keepsRelapsing && isStalled(outage))
+  const mayStillHelp =
+    outage.hasDrifted || outage.supervisorFault || (facts.keepsRelapsing && isStalled(outage))
   if (!mayHelp) return mayStillHelp ? click('owners-choice') : NEVER
   if (awaitsSlowLook(outage, now)) return { ...click('slow-look'), isDiscouraged: true }
   if (isContainerLoop(outage)) return { ...click('loops-again'), isDiscouraged: true }

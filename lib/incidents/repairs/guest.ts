@@ -47,6 +47,8 @@ export const revertChange: Repair = {
 }
 
 const explainReboot = (problem: Finding): string | undefined => {
+  if (problem.outage?.supervisorFault)
+    return 'The Supervisor of Home Assistant has failed, and only it can restart this application.'
   const [first] = listDiagnoses(problem)
   return first && meaningOf(first.reason).beforeReboot
 }
@@ -54,10 +56,16 @@ const explainReboot = (problem: Finding): string | undefined => {
 export const rebootGuest: Repair = {
   name: 'reboot-guest',
   title: 'Reboot guest',
-  when: 'A restart of the service has not helped, or Jarvis cannot examine it. It waits for a click, unless the check allows a reboot, the guest is not protected, and none of its checks passes.',
+  when: 'A restart of the service has not helped, or Jarvis cannot examine it. It is also the step for a VM with a read-only file system, and for a Supervisor of Home Assistant that has ended. It waits for a click, unless the check allows a reboot, the guest is not protected, and none of its checks passes.',
   tools: ['guest_reboot'],
   does: 'reboot',
-  steps: (problem) => [{ tool: 'guest_reboot', args: { vmid: vmidOf(problem) } }],
+  steps(problem, { snapshot }) {
+    const vmid = vmidOf(problem)
+    // Only the boot of a VM checks its file systems.
+    if (problem.kind === 'guest.read-only' && findGuest(snapshot, vmid)?.kind !== 'qemu')
+      return undefined
+    return [{ tool: 'guest_reboot', args: { vmid } }]
+  },
   words: (problem, scene) => ({
     action: `Reboot ${nameIn(problem, scene)}`,
     phrase: [['reboot', nameIn(problem, scene)]],

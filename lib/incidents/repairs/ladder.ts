@@ -44,6 +44,8 @@ export const restartDocker: Repair = {
   when: 'The restart of a Docker container has not helped, or a network of Docker differs from the baseline. It waits for a click.',
   does: 'docker',
   steps(problem, scene) {
+    // Home Assistant OS restarts Docker only with a reboot.
+    if (scene.survey?.services.some(({ supervised }) => supervised)) return undefined
     const { id } = findFailed(problem, scene) ?? {}
     const args = { ...toMachineArgs(problem.object), application: id, docker: true }
     return id ? [{ tool: 'application_restart', args }] : undefined

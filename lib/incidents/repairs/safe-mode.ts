@@ -15,6 +15,7 @@ export const startInSafeMode: Repair = {
   steps(problem, { survey, tried = [], toRevert = [], keepsRelapsing }) {
     const [first] = listDiagnoses(problem)
     if (first?.service?.name !== CORE || !canRuleOutIntegrations(survey)) return undefined
+    if (problem.outage?.supervisorFault) return undefined
     const { reason, cause, flaw } = first
     if (reason === 'safe-mode' || reason === 'supervisor-busy' || reason === 'on-trial')
       return undefined

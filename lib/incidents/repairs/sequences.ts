@@ -27,6 +27,7 @@ import {
   startContainer,
   startNodeUnit,
 } from './service.ts'
+import { restartSupervisor } from './supervisor.ts'
 
 /** What has failed: a check, or a unit or container without one. A `loop` is a container that Docker keeps restarting. */
 const ALL = ['check', 'unit', 'container', 'loop'] as const
@@ -42,6 +43,7 @@ const STEPS: readonly [Repair, readonly Failed[]][] = [
   [restartUnit, ['unit']],
   [startNodeUnit, ['node-unit']],
   [startContainer, ['container']],
+  [restartSupervisor, ['check', 'container']],
   [takeBackChange, ALSO_ON_NODES],
   [revertNodeChange, ALSO_ON_NODES],
   [startInSafeMode, ['check', 'container']],

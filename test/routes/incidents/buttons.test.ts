@@ -227,6 +227,10 @@ const badIntegration: Cause = async (stage) => {
   runHa(supervisor, 'core restart')
   await stage.pass(minutes(2))
 }
+const silentSupervisor: Cause = async (stage) => {
+  installHomeAssistant(stage.world).isSilent = true
+  await stage.pass(minutes(20))
+}
 const badValue = all(
   pause(minutes(9)),
   ({ world }) => {
@@ -518,6 +522,10 @@ const groups: Record<string, Case[]> = {
   ],
   'Home Assistant OS': [
     runs('check.down', badIntegration, 'start-in-safe-mode', ['guest_docker_restart']),
+    runs('guest.supervisor-silent', silentSupervisor, 'restart-supervisor', [
+      'guest_docker_restart',
+    ]),
+    runs('guest.read-only', fault('disk-read-only', '103'), 'reboot-guest', ['guest_reboot']),
   ],
   'services after an update': [
     {

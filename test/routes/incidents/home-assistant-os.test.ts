@@ -2,6 +2,7 @@
 import { once } from 'node:events'
 import * as assert from 'uvu/assert'
 import { CONFIGURATION, installHomeAssistant, runHa } from '../../../lab/home-assistant/guest.ts'
+import { insideOf } from '../../../lab/world/insides.ts'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import { openChecked } from '../../support/checked-stage.ts'
@@ -23,6 +24,8 @@ const openSystem = async ({ prefix = 'app', keepsVersions = false } = {}) => {
   await add('Home Assistant', 103, 8123)
   await add('Zigbee2MQTT', 103, 8485)
   await stage.pass(minutes(6))
+  // The demo begins with the consent, so a backup has been made and deleted by now.
+  supervisor.orders.length = 0
   const incident = () =>
     stage.incidents.active().find(({ object, outage }) => object === 'guest/103' && outage)
   const button = () =>
@@ -65,6 +68,22 @@ const openSystem = async ({ prefix = 'app', keepsVersions = false } = {}) => {
       const [card] = stage.safety.approvals.waiting()
       if (card) await approveIn(stage, alice, card.id)
       return JSON.stringify(card)
+    },
+    /** Presses the main button once it has this text, and returns the minutes that it has taken to appear. */
+    async climb(text) {
+      const began = stage.world.now()
+      const find = () =>
+        stage.incidents
+          .problemsOf('guest/103')
+          .find(({ step }) => step?.button?.text.startsWith(text))
+      await until(find, minutes(20))
+      const waited = (stage.world.now() - began) / minutes(1)
+      pressedIn = find().incident
+      await alice.post(find().step.button.path)
+      await stage.pass(seconds(20))
+      const [card] = stage.safety.approvals.waiting()
+      if (card) await approveIn(stage, alice, card.id)
+      return waited
     },
     makeTypo() {
       const { files } = stage.world.guest(103).data
@@ -375,5 +394,82 @@ for (const obstacle of ['is making a backup', 'does not answer'])
     Object.assign(supervisor, { isSilent: false, jobs: [] })
     await until(() => supervisor.addons[1].state === 'started', minutes(20))
   })
+
+test('a read-only disk has the reboot as its button in a VM, and not in a container', async () => {
+  const { stage, climb, awaitEnd, until } = await openSystem()
+  insideOf(stage.world.guest(103)).readOnly.add('/mnt/data')
+  stage.scenarios.on('disk-read-only', '303')
+  await climb('Reboot')
+  await awaitEnd()
+  const find = () =>
+    stage.incidents.problemsOf('guest/303').find(({ kind }) => kind === 'guest.read-only')
+  await until(find)
+  assert.is(find().step?.button, undefined)
+})
+
+test('a Supervisor that hangs is restarted, and then the VM is rebooted', async () => {
+  const { stage, supervisor, climb, awaitEnd } = await openSystem()
+  const own = stage.world.docker.find('hassio_supervisor')
+  const { onStart } = own
+  own.onStart = () => Object.assign(own, { onStart })
+  supervisor.isSilent = true
+  await climb('Restart the Supervisor')
+  await climb('Reboot')
+  await awaitEnd()
+})
+
+test('the reboot is the button of a Core that hangs while its Supervisor has ended', async () => {
+  const { stage, supervisor, climb, awaitEnd } = await openSystem()
+  const { docker } = stage.world
+  supervisor.isSilent = true
+  docker.stop(docker.find('hassio_supervisor'))
+  docker.find('homeassistant').conduct = { answers: 'silent' }
+  const waited = await climb('Reboot')
+  assert.ok(waited > 3 && waited < 6, `${waited}`)
+  await awaitEnd()
+})
+
+test('a start that the Supervisor does not finish ends with its restart, but not during a backup', async () => {
+  const { stage, supervisor, climb, awaitEnd, button } = await openSystem()
+  const created = new Date(stage.world.now()).toISOString()
+  const backup = { name: 'backup_manager_full_backup', reference: null, done: false }
+  supervisor.jobs.push({ name: 'addon_restart', reference: ZIGBEE, done: false, created }, backup)
+  stage.world.docker.find(`app_${ZIGBEE}`).conduct = { answers: 'closed' }
+  await stage.pass(minutes(8))
+  assert.is.not(button()?.runbook, 'restart-supervisor')
+  supervisor.jobs.pop()
+  await climb('Restart the Supervisor')
+  await awaitEnd()
+})
+
+test('an add-on that hangs in its start gets the reboot once its restart has failed', async () => {
+  const { stage, supervisor, climb, awaitEnd, told } = await openSystem()
+  supervisor.onStart = () => {
+    stage.world.docker.find(`app_${ZIGBEE}`).conduct = { answers: 'closed' }
+  }
+  runHa(supervisor, `addons restart ${ZIGBEE}`)
+  await stage.pass(minutes(12))
+  supervisor.onStart = undefined
+  assert.ok((await climb('Reboot')) < 3)
+  await awaitEnd()
+  assert.not.match(told(), 'restart Docker')
+})
+
+test('the update of an add-on is suspected at the first relapse of Core', async () => {
+  const { stage, supervisor, update, press, awaitEnd, told, until } = await openSystem()
+  const hangLater = () =>
+    stage.world.after(minutes(12), () => {
+      if (supervisor.addons[1].version === '2.7.0-1')
+        stage.world.docker.find('homeassistant').conduct = { answers: 'silent' }
+    })
+  supervisor.onStart = ({ slug }) => slug === 'core' && hangLater()
+  runHa(supervisor, 'backups new')
+  hangLater()
+  await update(`addons update ${ZIGBEE}`)
+  await until(() => told().includes('Resolved'), minutes(20))
+  await press('Go back to 2.6.3-1')
+  assert.match(told(), 'kept failing since zigbee2mqtt went from 2.6.3-1 to 2.7.0-1')
+  await awaitEnd()
+})
 
 test.run()

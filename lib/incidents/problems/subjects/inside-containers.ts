@@ -13,8 +13,11 @@ import { meaningOf } from '../../diagnosis/reasons.ts'
 import type { Outage } from '../../diagnosis/record.ts'
 import { isOpen } from '../../diagnosis/scene.ts'
 import { nameKind } from '../../diagnosis/service-kinds.ts'
+import { explainSilence } from '../../diagnosis/supervisor.ts'
+import { rebootGuest } from '../../repairs/guest.ts'
 import { listSteps } from '../../repairs/sequences.ts'
 import { startContainer } from '../../repairs/service.ts'
+import { restartSupervisor } from '../../repairs/supervisor.ts'
 import { failure, lasting, subject } from '../define.ts'
 import { explainUnchecked, nameUnchecked, wordUnchecked } from '../explain-outage.ts'
 import {
@@ -135,8 +138,8 @@ const judge: Judge = (inside, guest, scene) => {
     .filter(({ detail = '' }) => !isPlumbing({ kind: 'container', name: detail }, inside))
 }
 
-const judgeSupervisor: Judge = ({ supervisor }) =>
-  supervisor?.isSilent
+const judgeSupervisor: Judge = (inside) =>
+  inside.supervisor?.isSilent
     ? [
         {
           says: 'has a Supervisor that does not answer',
@@ -145,6 +148,7 @@ const judgeSupervisor: Judge = ({ supervisor }) =>
             why: ['Without it, Jarvis cannot restart Home Assistant or its add-ons.'],
           },
           evidence: [],
+          cause: explainSilence(inside),
           nextStep: 'Read its log, and reboot the guest if it does not come back.',
         },
       ]
@@ -184,6 +188,8 @@ export const containerProblems = subject({
     lasting(minutes(15), minutes(2)),
     {
       recovery: () => 'The Supervisor in {name} answers again',
+      repair: restartSupervisor,
+      sequence: [restartSupervisor, rebootGuest],
       manual: supervisorCommands,
     },
   ),

@@ -1,4 +1,5 @@
 /** File systems in guests that have turned read-only, as they do after a disk error. */
+import { rebootGuest } from '../../repairs/guest.ts'
 import { FACT, failure, subject } from '../define.ts'
 import { enter, limitedRule, type Repeated } from '../inside-rules.ts'
 import { type Reasoned, sh } from '../manual.ts'
@@ -8,14 +9,16 @@ export const READ_ONLY: Repeated = {
   kind: 'guest.read-only',
   parts: ['readOnly'],
   plural: 'file systems that have turned read-only',
-  judge: ({ readOnlyMounts = [] }) =>
+  judge: ({ readOnlyMounts = [] }, { kind }) =>
     readOnlyMounts.map((path) => ({
       says: `has a file system that has turned read-only (${path})`,
       words: { headline: `${nameDisk(path)} has turned read-only` },
       severity: 'crit',
       evidence: [pageLine('Mount point', path)],
       nextStep:
-        'This usually follows a disk error. Read the kernel log and check the storage, then check the file system. Nothing can be saved there until then.',
+        kind === 'qemu'
+          ? 'This usually follows a disk error, and nothing can be saved there now. Reboot the VM, which checks its file systems. If the fault returns, check its storage.'
+          : 'This usually follows a disk error. Read the kernel log and check the storage, then check the file system. Nothing can be saved there until then.',
       detail: path,
     })),
 }
@@ -39,6 +42,7 @@ const checkFileSystem: Reasoned = (target) => ({
 export const readOnlyProblems = subject({
   'guest.read-only': failure('File system in a guest read-only', limitedRule(READ_ONLY), FACT, {
     recovery: (detail) => `${nameDisk(detail)} is no longer read-only`,
+    repair: rebootGuest,
     manual: checkFileSystem,
   }),
 })
