@@ -404,8 +404,13 @@ const decideReboot = (facts: DecisionFacts): OutageDecision => {
     isUnseen(outage) ||
     callsFor('reboot', outage) ||
     (callsFor('force-stop', outage) && isAllowed)
+  // A very slow start looks the same, so this calls for no reboot without a click, and for no restore.
+  const idlesAgain = facts.hasRepairFailed && outage.diagnoses[0]?.reason === 'idle-since-start'
   const mayStillHelp =
-    outage.hasDrifted || outage.supervisorFault || (facts.keepsRelapsing && isStalled(outage))
+    idlesAgain ||
+    outage.hasDrifted ||
+    outage.supervisorFault ||
+    (facts.keepsRelapsing && isStalled(outage))
   if (!mayHelp) return mayStillHelp ? click('owners-choice') : NEVER
   if (awaitsSlowLook(outage, now)) return { ...click('slow-look'), isDiscouraged: true }
   if (isContainerLoop(outage)) return { ...click('loops-again'), isDiscouraged: true }

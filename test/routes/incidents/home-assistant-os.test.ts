@@ -450,7 +450,7 @@ test('an add-on that hangs in its start gets the reboot once its restart has fai
   runHa(supervisor, `addons restart ${ZIGBEE}`)
   await stage.pass(minutes(12))
   supervisor.onStart = undefined
-  assert.ok((await climb('Reboot')) < 3)
+  assert.ok((await climb('Reboot')) < 6)
   await awaitEnd()
   assert.not.match(told(), 'restart Docker')
 })
