@@ -5,7 +5,7 @@ import { CORE, findSupervised, SUPERVISOR_DATA } from './home-assistant.ts'
 import type { GuestContainer, Supervised, Supervisor, SupervisorWork } from './types.ts'
 
 /**
- * Takes a filter for jq, and a command. With `--raw-json`, `ha` exits with 0 after an error too. Before version 19 of
+ * Takes a filter for jq, and a command. With `--raw-json`, `ha` may exit with 0 after an error too. Before version 19 of
  * the system, `ha` is a script around `docker exec`. The `timeout` of BusyBox ends only that script, so its group follows.
  */
 export const ASK_HA = `ask_ha() {
