@@ -42,7 +42,8 @@ export type Container = Running & {
   }
   /** Of its last run (ms). */
   startedAt?: number
-  log: { at: number; text: string }[]
+  /** A line with `firstAt` has been repeated since then, and a look gets both its times. */
+  log: { at: number; text: string; firstAt?: number }[]
 }
 
 /** How a compose project was started. */

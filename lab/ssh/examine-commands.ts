@@ -105,7 +105,11 @@ const containerRows = (name: string, guest: Guest, { docker, now }: World): stri
   return [
     `started ${iso(running ? since : (container.startedAt ?? Math.min(since, bootOf(guest))))}`,
     ...(running ? processRows(container, queuedOf(container, ports), now()) : [NO_PROCESSES]),
-    ...container.log.slice(-8).map(({ text }) => `log ${text}`),
+    ...container.log
+      .slice(-8)
+      .map(({ text, at, firstAt }) =>
+        firstAt ? `said ${iso(firstAt)} ${iso(at)} ${text}` : `log ${text}`,
+      ),
     ...(!running && container.startError ? [`log ${container.startError}`] : []),
   ]
 }

@@ -51,7 +51,7 @@ export const buttonName = (tool: string): string | undefined => wordingOf(tool)?
 
 /** The verbs with which actions begin, and their past. The progressive follows a slash where it is irregular. */
 const VERBS = `add:added adopt:adopted allow:allowed answer:answered back:backed bring:brought/bringing
-  cancel:cancelled change:changed close:closed commit:committed continue:continued copy:copied/copying create:created delete:deleted
+  cancel:cancelled change:changed close:closed commit:committed confirm:confirmed continue:continued copy:copied/copying create:created delete:deleted
   disable:disabled discard:discarded dismiss:dismissed edit:edited empty:emptied/emptying enable:enabled end:ended
   enlarge:enlarged extend:extended find:found/finding force-stop:force-stopped forget:forgot/forgetting free:freed/freeing give:gave/giving
   go:went/going increase:increased install:installed keep:kept/keeping leave:left/leaving let:let/letting migrate:migrated mount:mounted pause:paused prepare:prepared

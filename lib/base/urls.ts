@@ -183,8 +183,10 @@ export const paths = {
   apps: (query?: Query) => asked('/apps', query),
   app: (id: string) => `/apps/${part(id)}`,
   appLog: (id: string) => `/apps/${part(id)}/log`,
-  appAction: (id: string, verb: 'restart' | 'stop' | 'settings' | 'join' | 'split') =>
-    `/apps/${part(id)}/${verb}`,
+  appAction: (
+    id: string,
+    verb: 'restart' | 'stop' | 'broken' | 'works' | 'settings' | 'join' | 'split',
+  ) => `/apps/${part(id)}/${verb}`,
   services: (query?: Query) => asked('/services', query),
   backups: () => '/backups',
   guestBackups: (ref: string | number) => `/backups/${part(String(ref))}`,

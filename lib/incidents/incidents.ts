@@ -19,8 +19,11 @@ import type { RecentUpdate } from '../cluster/state/past.ts'
 import { isAccepted } from './acknowledged.ts'
 import { findRepaired, listFailed, type MutableProblem } from './application-mutes.ts'
 import { type BackupFailures, createBackupFailures } from './backup-failures.ts'
+import type { BrokenReport } from './broken-reports.ts'
 import { isOutageInMaintenance } from './check-maintenance.ts'
 import { diagnosisOf } from './diagnosis/evidence/collect.ts'
+import { ownObjectOf } from './diagnosis/evidence/failing-checks.ts'
+import { isIntended } from './diagnosis/evidence/intended.ts'
 import type { Diagnosis } from './diagnosis/record.ts'
 import { listUpdates } from './diagnosis/record.ts'
 import { isUnderWork } from './diagnosis/scene.ts'
@@ -97,6 +100,12 @@ export type Incidents = {
   acceptOff(id: number, by: string): boolean
   /** A person says that its object was removed on purpose. Returns false while Jarvis still sees that. */
   acceptRemoval(id: number, by: string, said?: string): boolean
+  /** Somebody says that an application is broken, or still is. Its incident stays open until `reportWorking`. */
+  reportBroken(site: SiteId, report: Omit<BrokenReport, 'at'>): void
+  /** Returns the incident, which stays open if a part is seen to fail. Undefined if nobody has reported the application. */
+  reportWorking(application: string, by: string): Incident | undefined
+  /** The open incident of an application that is reported as broken. */
+  findReported(application: string): Incident | undefined
   /** Adds a line to the timeline. */
   note(id: number, text: string, by: string): void
   setState: IncidentStore['setState']
@@ -258,6 +267,19 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     ]
   }
 
+  /** A short outage counts towards flapping only if nothing else explains it. */
+  const excuseOutages = (watch: SiteWatch, scene: Scene, problems: readonly Problem[]): void => {
+    for (const state of scene.checks ?? []) {
+      const { name } = state.check
+      if (state.status !== 'down') continue
+      const isExplained = problems.some(
+        ({ object, affected }) => object !== ownObjectOf(state) && affected?.includes(name),
+      )
+      const isCutOff = scene.snapshot.parts.resources.failure?.kind === 'unreachable'
+      if (isExplained || isCutOff || isIntended(state, scene)) watch.excuseOutage?.(name)
+    }
+  }
+
   const checkSite = (watch: SiteWatch): void => {
     try {
       watch.pools.learn(watch.snapshot().nodes, watch.probes)
@@ -272,6 +294,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     if (why && why !== watch.broken) log.error('incidents: a rule failed', { why })
     watch.broken = why
     watch.found = look.found
+    excuseOutages(watch, scene, look.problems)
     try {
       backupFailures.record(watch.id, look.found, watch.snapshot().backups)
     } catch (error) {
@@ -419,6 +442,17 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   const runningToolsOf = ({ object, problem }: Incident): readonly string[] =>
     watchOf(object)?.tracked.get(problem)?.problem.step?.runningTools ?? []
 
+  const findReported: Incidents['findReported'] = (application) => {
+    const isReport = (problem: Problem): boolean =>
+      problem.kind === 'application.broken' && identityOf(problem).detail === application
+    const entry = present().all.find(
+      ({ problem }) => isReport(problem) || problem.parts?.some((one) => isReport(one.problem)),
+    )
+    return entry && active().get(entry.problem.id)
+  }
+  const note: Incidents['note'] = (id, text, by) =>
+    void store.log(id, { at: clock.now(), what: 'note', text, who: by })
+
   const stopListening = [
     bus.on('cluster.polled', ({ site }) =>
       watches.filter(({ id }) => id === site).forEach(checkSite),
@@ -518,6 +552,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       const { object, detail = '' } = identityOf({ ...incident, id: incident.problem })
       if (incident.kind === 'pool.missing') watch.pools.forget(parseKey(object).ref, detail)
       if (incident.kind === 'storage.disk-lost') watch.ownDisks.forget(parseKey(object).ref)
+      if (incident.kind === 'application.broken') watch.reports.set(detail, undefined)
       const gone = [...active().values()].filter((one) => goesWith(one, incident))
       // Nothing has recovered, so nobody is told that it is resolved.
       recorder.endAll((one) => gone.includes(one), {
@@ -528,7 +563,36 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       checkSite(watch)
       return true
     },
-    note: (id, text, by) => void store.log(id, { at: clock.now(), what: 'note', text, who: by }),
+    reportBroken(site, { stillBrokenAfter, ...report }) {
+      const watch = watches.find(({ id }) => id === site)!
+      const known = watch.reports.find(report.application)
+      const open = findReported(report.application)
+      if (!known) watch.reports.set(report.application, { ...report, at: clock.now() })
+      else if (open && stillBrokenAfter && stillBrokenAfter !== known.stillBrokenAfter) {
+        watch.reports.set(report.application, { ...known, stillBrokenAfter })
+        note(open.id, 'It is still broken.', report.by)
+        store.setState(open.id, 'open')
+        reload(open.id)
+      }
+      checkSite(watch)
+    },
+    reportWorking(application, by) {
+      const open = findReported(application)
+      const watch = watches.find(({ reports }) => reports.find(application))
+      if (!watch) return undefined
+      watch.reports.set(application, undefined)
+      if (open) note(open.id, 'It works again.', by)
+      // The answer to the question after a step leaves the credit to that step.
+      const isAnswer = open && watch.tracked.get(open.problem)?.problem.step?.isQuestion
+      if (open?.kind === 'application.broken' && !isAnswer) {
+        const phrase = [['confirm', 'that it works again']] as const
+        recorder.credit(open.id, { is: 'action', who: by, actions: ['It works again'], phrase })
+      }
+      checkSite(watch)
+      return open
+    },
+    findReported,
+    note,
     setState(id, state) {
       store.setState(id, state)
       reload(id)

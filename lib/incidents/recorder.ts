@@ -18,6 +18,7 @@ import {
 } from '../base/sentences/facts.ts'
 import { isServiceOutage } from '../base/sentences/problem.ts'
 import { isAccepted } from './acknowledged.ts'
+import { isReported } from './diagnosis/record.ts'
 import { findFault, isOfOtherService, isOnItsWay } from './diagnosis/same-fault.ts'
 import { causeOfEnd, mayHaveHelped, VERIFY_MS } from './ending.ts'
 import { downToo, type Problem, sentenceOf } from './problems/problems.ts'
@@ -247,7 +248,8 @@ export const createRecorder = (options: Options): Recorder => {
         !isNews &&
         !isEndOutdated(incident) &&
         (incident.nextStep ?? '') === (entry.problem.nextStep ?? '') &&
-        !hasOtherChecks(incident, entry)
+        !hasOtherChecks(incident, entry) &&
+        !hasOtherClues(incident, entry)
       )
         continue
       const end = entry.phase === 'clearing' ? endOf(incident) : undefined
@@ -391,6 +393,13 @@ const hasChanged = (
 /** The name of an outage leaves out the checks after the third. */
 const hasOtherChecks = ({ outage }: Incident, { problem }: Tracked): boolean =>
   outage?.checks.join() !== (problem.recorded ?? problem.outage)?.checks.join()
+
+/** The incident of a report opens before its machine has been read. */
+const hasOtherClues = ({ outage, words }: Incident, { problem }: Tracked): boolean =>
+  isReported(problem) &&
+  (words.changed !== problem.words?.changed ||
+    outage?.diagnoses[0]?.errorIn?.name !==
+      (problem.recorded ?? problem.outage)?.diagnoses[0]?.errorIn?.name)
 
 const about = ({ id, object, name, says }: Incident) => ({
   incident: id,

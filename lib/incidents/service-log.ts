@@ -4,7 +4,7 @@ import { type SiteId, splitKey } from '../base/sites.ts'
 import type { Insides } from '../cluster/inside/types.ts'
 import { findError } from './diagnosis/errors/decisive-line.ts'
 import { examinedIn } from './diagnosis/evidence/target.ts'
-import type { WithOutage } from './diagnosis/record.ts'
+import { isReported, type WithOutage } from './diagnosis/record.ts'
 import { failedServiceOf } from './problems/failed-service.ts'
 import type { Problem } from './problems/problems.ts'
 
@@ -17,7 +17,7 @@ export const readServiceError = (sites: Sites, problem: Problem | undefined): re
   const other = problem.outage?.diagnoses[0]?.errorIn
   const inside = sites.find(site)?.insides?.of(other?.machine ?? key)
   const service = examinedIn(inside, other?.service ?? failedServiceOf(problem))
-  return findError(service, inside, problem.outage?.passedAt)?.lines ?? []
+  return findError(service, inside, problem.outage?.passedAt, isReported(problem))?.lines ?? []
 }
 
 export const quoteError = (

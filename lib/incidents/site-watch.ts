@@ -13,6 +13,7 @@ import { createKnownPools, type KnownPools } from '../cluster/state/known-pools.
 import { readMark, WRITE_MARK } from '../cluster/state/last-known.ts'
 import { createOwnDisks, type OwnDisks } from '../cluster/state/own-disks.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
+import { type BrokenReports, createBrokenReports } from './broken-reports.ts'
 import type { GuestEnds } from './guest-ends.ts'
 import { asItsSiteSees, problemIn } from './in-site.ts'
 import type { NodeBoots } from './node-boots.ts'
@@ -40,6 +41,8 @@ export type WatchedSite = {
   hardwareOf?: Scene['hardwareOf']
   hasNesting?: Scene['hasNesting']
   checks?(): Scene['checks']
+  /** The present outage of this check is no sign of flapping. */
+  excuseOutage?(check: string): void
   checkNames?: Scene['checkNames']
   restoreTests?(): Scene['restoreTests']
   openEnvironments?(): Scene['openEnvironments']
@@ -54,6 +57,7 @@ export type WatchedSite = {
 export type SiteWatch = WatchedSite & {
   pools: KnownPools
   ownDisks: OwnDisks
+  reports: BrokenReports
   /** By the ids of its problems, which have refs. */
   tracked: Map<string, Tracked>
   /** What its rules found at the last look, in the names of the site and before any merge. */
@@ -71,6 +75,7 @@ export const createWatch = (db: Db, site: WatchedSite): SiteWatch => ({
   ...site,
   pools: createKnownPools(db, site.id),
   ownDisks: createOwnDisks(db, site.id),
+  reports: createBrokenReports(db, site.id),
   tracked: new Map(),
   found: [],
   broken: '',
@@ -111,6 +116,7 @@ export const readingsOf = (watch: SiteWatch): Omit<Scene, 'now' | 'thresholds' |
   hardwareOf: watch.hardwareOf,
   hasNesting: watch.hasNesting,
   hadOwnDisk: watch.ownDisks.has,
+  brokenReports: watch.reports.all(),
   poolsOf: watch.pools.on,
   checks: watch.checks?.(),
   checkNames: watch.checkNames && lazy(watch.checkNames),
@@ -162,12 +168,21 @@ const recallProblems = (
   }
 }
 
-/** The services of a guest that are reported, and so have to prove their recovery. */
-export const listReported = (watch: SiteWatch, key: string): ServiceOwner[] =>
-  listWithParts(watch)
+/** The services of a guest that are reported, and so have to prove their recovery, or to show their logs. */
+export const listReported = (watch: SiteWatch, key: string): ServiceOwner[] => [
+  ...listWithParts(watch)
     .map(({ problem }) => problem)
     .filter(({ object }) => object === keyIn(watch.id, key))
-    .flatMap((problem) => failedServiceOf(identityOf(problem)) ?? [])
+    .flatMap((problem) => failedServiceOf(identityOf(problem)) ?? []),
+  ...watch.reports
+    .all()
+    .flatMap(({ application, machine }) =>
+      machine === key
+        ? (watch.diagnosis?.applicationsOf?.(key).find(({ id }) => id === application)?.services ??
+          [])
+        : [],
+    ),
+]
 
 /** Long enough for a service that restarts; the new reading still arrives before the problem counts. */
 const RECHECK_MS = seconds(10)

@@ -20,6 +20,7 @@ import { extraOf } from '../cluster/panel-data.ts'
 import type { BeforeChat } from '../context.ts'
 import { listOffer } from '../incidents/steps.ts'
 import { briefSafety } from '../safety/status.ts'
+import { readBrokenOrder } from './broken-orders.ts'
 import { buildCard } from './incident-card.ts'
 import { describeService, describeServicesIn } from './lookups/checks.ts'
 import { lookupsOf } from './lookups/index.ts'
@@ -100,6 +101,8 @@ export const createRules = (app: RulesContext): Rules => {
     answer(question, request) {
       const command = commandsFor(request.reader.caller.scope).run(question)
       if (!command) {
+        const report = readBrokenOrder(app, question, request)
+        if (report) return report
         const now = world(request)
         const answer =
           intents().order(question, now) ??

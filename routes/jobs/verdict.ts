@@ -27,7 +27,8 @@ const judgeRepair = (job: Job, standing: Standing | undefined): JobVerdict => {
   if (job.state === 'failed') return { sign: 'failed', text }
   if (standing && !standing.isPresent && standing.incident.end?.cause.is !== 'moot')
     return { sign: 'proven', text: tellRecovery(standing.incident) }
-  if (inputOf(job).isPreparation) return { sign: 'attention', text }
+  const { isPreparation, fault } = inputOf(job)
+  if (isPreparation || fault?.reason === 'reported-broken') return { sign: 'attention', text }
   return {
     sign: 'attention',
     text: 'All steps have run, but Jarvis has not seen the problem end.',

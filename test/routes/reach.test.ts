@@ -160,6 +160,10 @@ const EXCEPTIONS = [
     'Checks decide what is repaired unasked, so only a person defines them.',
   ],
   [
+    /^post \/apps\/:id\/(broken|works)$/,
+    'Only its users can tell whether an application works while its checks pass.',
+  ],
+  [
     /^post \/(incidents\/:id\/check|checks\/:name\/run|projects\/scan)$/,
     'The button only repeats a reading that Jarvis makes by itself.',
   ],

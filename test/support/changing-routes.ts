@@ -144,7 +144,7 @@ export const exceptions: Record<string, string> = {
     /updates/versions /guests/:vmid/work /guests/:vmid/files /nodes/:node/files /incidents/limits /settings/sites/:site/remove`,
   'a record in Jarvis that runs nothing': `
     /incidents/noticed /incidents/:id/off /incidents/:id/removed /incidents/:id/meant /incidents/quiet /incidents/maintenance
-    /incidents/leave-alone /incidents/leave-alone/end
+    /incidents/leave-alone /incidents/leave-alone/end /apps/:id/broken /apps/:id/works
     /incidents/:id/check /incidents/:id/dismiss /incidents/:id/note /incidents/:id/keep /incidents/notes/:id/delete
     /incidents/:id/hold /incidents/:id/investigation/conversation /chat/:id/summary /chat/:id/name
     /chat/:id/delete /memory /memory/:id /memory/:id/pin /memory/:id/verify /memory/:id/forget

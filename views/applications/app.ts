@@ -1,6 +1,7 @@
 /** `/apps/:id`: all that Jarvis knows of one application. */
 import { html } from 'hono/html'
 import { capitalised, count } from '../../lib/base/format.ts'
+import { isOutage } from '../../lib/base/sentences/problem.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ApplicationState, JudgedApplication } from '../../lib/cluster/applications/types.ts'
 import { uptimeText } from '../checks/uptime.ts'
@@ -85,7 +86,15 @@ const drawRestart = ({ restart, application }: AppState): Html | '' =>
     ? html`<div class="left-alone">${glyph('working')}<p><a href="${paths.job(restart)}">Jarvis is starting ${shown(application.name)}, and checks that it works.</a></p></div>`
     : ''
 
-const drawButtons = ({ application, address, shell, canAct, state, restart }: AppState): Html => {
+const drawButtons = ({
+  application,
+  address,
+  shell,
+  canAct,
+  state,
+  restart,
+  leads,
+}: AppState): Html => {
   const { id, name, parts } = application
   const services = parts.filter(({ kind }) => kind !== 'check')
   const form = (verb: 'restart' | 'stop', text: string): Html =>
@@ -93,7 +102,9 @@ const drawButtons = ({ application, address, shell, canAct, state, restart }: Ap
   const canRestart =
     canAct && !restart && services.length > 0 && services.every((one) => one.state !== 'missing')
   const canStop = canAct && services.some((one) => one.state === 'up')
-  return html`${address ? openButton(address, name, state === 'up') : ''}${canRestart ? form('restart', state === 'stopped' ? 'Start' : 'Restart') : ''}${canStop ? form('stop', 'Stop') : ''}${shell ? drawShell(shell) : ''}`
+  const canReport = canStop && !restart && !leads.some(({ incident }) => isOutage(incident))
+  const report = html`<form method="post" action="${paths.appAction(id, 'broken')}">${button({ text: 'It is broken' })}</form>`
+  return html`${address ? openButton(address, name, state === 'up') : ''}${canRestart ? form('restart', state === 'stopped' ? 'Start' : 'Restart') : ''}${canStop ? form('stop', 'Stop') : ''}${canReport ? report : ''}${shell ? drawShell(shell) : ''}`
 }
 
 const drawTop = (m: AppState): Html => {

@@ -79,16 +79,19 @@ export const tellPlan = (m: IncidentLead): string => {
 
 /** A repair names the diff that stands beside its button, and then needs no confirmation of the same lines. */
 export const drawMainButton = (m: IncidentLead, isBesideDifference: boolean): Html | '' => {
-  const offered = isOffering(m) ? m.step?.button : undefined
-  if (!offered) return ''
+  if (!isOffering(m)) return ''
+  const { button: offered, isQuestion, otherButton, answers = [] } = m.step ?? {}
+  const beside = [...(isQuestion && otherButton ? [otherButton] : []), ...answers].map((one) =>
+    stepButton(m.incident, one, false),
+  )
+  if (!offered) return beside.length > 0 ? html`${beside}` : ''
   const { runbook } = offered
   const digest = isBesideDifference && digestDifference(findDifference(m))
   const path =
     runbook && digest ? paths.incidentRepair(m.incident.id, runbook, digest) : offered.path
   const text = m.step?.fixesAt ? 'Do it now' : offered.text
   const main = stepButton(m.incident, { ...offered, text, path })
-  const answer = m.step?.isQuestion && m.step.otherButton
-  return answer ? html`${main}${stepButton(m.incident, answer, false)}` : main
+  return html`${main}${beside}`
 }
 
 /** Advice and a failed job do not end by themselves, so they are dismissed rather than left alone. */

@@ -104,9 +104,9 @@ export const undoButtons = (name: string, buttons: JobCourse['undo'] = []): Html
 /** Says what the incident needs next, with its buttons. */
 export const nextOfIncident = ({ incident, step, isPresent }: Standing): Html | '' => {
   if (!isPresent) return ''
-  const { button: main, otherButton: other, besideButton } = step ?? {}
+  const { button: main, otherButton: other, answers = [], besideButton } = step ?? {}
   const advice = (main && besideButton) ?? incident.nextStep
-  return html`<p>${shown(advice, '')}</p><div class="steps">${main ? stepButton(incident, main, true) : ''}${other ? stepButton(incident, other, false) : ''}</div>`
+  return html`<p>${shown(advice, '')}</p><div class="steps">${main ? stepButton(incident, main, true) : ''}${[...(other ? [other] : []), ...answers].map((one) => stepButton(incident, one, false))}</div>`
 }
 
 const nextOf = ({ sign, standing, button: own, title }: JobProgressView): Html | '' => {

@@ -5,6 +5,7 @@
 import type { Bus } from '../../base/event-bus.ts'
 import type { Events } from '../../base/events/types.ts'
 import type { Requester } from '../../base/requester.ts'
+import type { IntentAnswer, ShownIncident } from './intents/answer.ts'
 import type { OrderCall } from './intents/order-calls.ts'
 import { createPlannedOrders, type PlannedOrderOptions } from './planned-orders.ts'
 import type { Turn } from './store.ts'
@@ -25,7 +26,11 @@ export const createOrderTurns = (
 
   const lastStep = (turn: Turn) => store.steps(turn.id).at(-1)
   const nextRound = (turn: Turn) => (lastStep(turn)?.round ?? 0) + 1
-  const say = (turn: Turn, text: string) => store.said(turn, nextRound(turn), text, [])
+  const say = (turn: Turn, said: string | ShownIncident) => {
+    if (typeof said === 'string') return store.said(turn, nextRound(turn), said, [])
+    const { text, ...extras } = said
+    return store.said(turn, nextRound(turn), text, [], extras)
+  }
   const addCall = (turn: Turn, { tool, args }: OrderCall) => {
     const round = nextRound(turn)
     store.said(turn, round, '', [{ id: `order_${round}`, name: tool, raw: JSON.stringify(args) }])
@@ -93,7 +98,7 @@ export const createOrderTurns = (
       plans.remove(turn.id)
     },
     /** `perform`: carries out an order that is no tool, and says what it has done. */
-    prepare: ({ timing, ...call }: OrderCall, turn: Turn, perform?: (by: Requester) => string) =>
+    prepare: ({ timing, ...call }: OrderCall, turn: Turn, perform?: IntentAnswer['perform']) =>
       db.tx(() => {
         store.model(turn.id, 'rules', 0)
         const caller = requesters.get(turn.id)

@@ -57,6 +57,8 @@ const isWorthAnother = (options: InvestigationContext, last: Job): boolean => {
 const isOfInterest = ({ incidents }: InvestigationContext, problem: PresentProblem): boolean =>
   problem.severity !== 'info' &&
   !problem.isUncertain &&
+  // No check could judge the fix of a model.
+  problem.kind !== 'application.broken' &&
   !NOT_INVESTIGATED.test(problem.kind) &&
   !incidents.isOnHold(problem)
 

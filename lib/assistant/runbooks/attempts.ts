@@ -87,8 +87,10 @@ export const createAttempts = ({ jobs, tools }: Options) => {
         const input = inputOf(job)
         const isOfSamePart =
           input.incident === incident?.id && !isOfOtherService(input.fault, findFault(problem))
-        const result = input.problem === problem.id || isOfSamePart ? judge(job) : undefined
+        const judged = input.problem === problem.id || isOfSamePart ? judge(job) : undefined
         const isOfThisOutage = input.incident === incident?.id && input.times === incident.times
+        const isDenied = isOfThisOutage && job.id <= (problem.outage?.stillBrokenAfter ?? 0)
+        const result = isDenied && (judged === 'done' || judged === 'unsure') ? 'persists' : judged
         if (!isOfThisOutage && isNewFault(input.fault, findFault(problem))) return []
         const hasRelapsed = result === 'done' && input.incident === incident?.id && !isOfThisOutage
         const hasFailed = result === 'failed' || result === 'refused'

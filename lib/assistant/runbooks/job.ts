@@ -149,6 +149,8 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<Input> => 
       }
       if (input.wanted && hasRun && !(await awaitWorking(context, input.wanted, isLate)))
         return goOn()
+      if (input.fault?.reason === 'reported-broken')
+        return 'Only you can tell whether it has helped.'
       // The facts of a node are read only every few minutes.
       const ofNode =
         input.startsJob && isKeyOf('node', input.object) && incidents.find(input.incident)

@@ -9,7 +9,7 @@ import { harmless } from '../../base/sanitize.ts'
 import { isServiceOutage } from '../../base/sentences/problem.ts'
 import { paths } from '../../base/urls.ts'
 import { rewordForNode } from '../../incidents/diagnosis/node-words.ts'
-import { findQuestioned, listDiagnoses } from '../../incidents/diagnosis/record.ts'
+import { findQuestioned, isReported, listDiagnoses } from '../../incidents/diagnosis/record.ts'
 import { findFault } from '../../incidents/diagnosis/same-fault.ts'
 import type { NextStep, Problem } from '../../incidents/problems/problems.ts'
 import { kindInfo } from '../../incidents/problems/registry.ts'
@@ -24,7 +24,7 @@ import {
 import type { RunbookPlan } from '../../incidents/repairs/plan.ts'
 import { identifyStep, inputOf, isAttemptOf, wasInVain } from '../../incidents/repairs/plan.ts'
 import { PROOF } from './job.ts'
-import { wordQuestion, wordRemoval } from './owner-questions.ts'
+import { wordQuestion, wordRemoval, wordReport } from './owner-questions.ts'
 import {
   buildEditButton,
   nameJob,
@@ -335,7 +335,8 @@ const recallPromise = (
 
 export const describeCourse = (course: Course, occasion: Occasion): NextStep => {
   const tried = describeAttempts(course, occasion)
-  const step = wordCourse(course, occasion, tried)
+  const usual = wordCourse(course, occasion, tried)
+  const step = isReported(occasion.problem) ? wordReport(usual, course, occasion) : usual
   offerRoom(step, course, occasion)
   if (isKeyOf('node', occasion.problem.object) && isServiceOutage(occasion.problem))
     for (const part of ['text', 'besideButton', 'inAlert'] as const)

@@ -1,11 +1,18 @@
-/** Asks the owner whether he has meant a removal or a change, with a button for each answer. Pure. */
+/** Asks the owner whether he has meant a removal or a change, or whether a step has helped, with a button for each answer. Pure. */
 
 import { paths } from '../../base/urls.ts'
 import { findQuestioned } from '../../incidents/diagnosis/record.ts'
-import type { NextStep } from '../../incidents/problems/problems.ts'
+import { detailOf, type NextStep } from '../../incidents/problems/problems.ts'
 import type { FindingButton } from '../../incidents/problems/types.ts'
 import type { Course } from '../../incidents/repairs/course.ts'
-import { buildEditButton, nameStep, type Occasion, sayPress, sentences } from './step-words.ts'
+import {
+  buildEditButton,
+  nameStep,
+  type Occasion,
+  sayJob,
+  sayPress,
+  sentences,
+} from './step-words.ts'
 
 /** Only its owner knows whether he meant to remove an application, so he gets a button for each answer. */
 export const wordRemoval = (
@@ -67,4 +74,31 @@ export const wordQuestion = (
     otherButton: no && yes,
     isQuestion: true,
   }
+}
+
+/** No check can tell whether an application that is reported as broken works again. `usual` offers the next step. */
+export const wordReport = (
+  usual: NextStep,
+  { attempts, job }: Course,
+  { problem, canUndo }: Occasion,
+): NextStep => {
+  if (job) return usual
+  const answer = (text: string, verb: 'broken' | 'works'): FindingButton => ({
+    text,
+    path: paths.appAction(detailOf(problem), verb),
+    needsPerson: true,
+  })
+  const works = answer('It works again', 'works')
+  const last = attempts.find(({ result }) => result !== 'refused' && result !== 'declined')
+  if (last?.result === 'done' || last?.result === 'unsure') {
+    const text = `Jarvis ${sayJob(last.job, 'past')}, but cannot tell whether that has helped. Does it work now?`
+    const otherButton = answer('It is still broken', 'broken')
+    const inAlert = sentences(text, 'Open the incident to answer.')
+    return { text, inAlert, button: works, otherButton, isQuestion: true }
+  }
+  const revert = attempts.find((one) => one.result === 'persists' && canUndo?.(one.job))?.job
+  const undo: FindingButton[] = revert
+    ? [{ text: 'Undo the revert', path: paths.jobAction(revert.id, 'undo'), needsPerson: true }]
+    : []
+  return { ...usual, otherButton: undefined, answers: [...undo, works] }
 }

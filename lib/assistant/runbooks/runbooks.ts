@@ -16,6 +16,7 @@ import { isServiceOutage } from '../../base/sentences/problem.ts'
 import { refIn, type SiteId, siteOfKey, splitKey } from '../../base/sites.ts'
 import { isAccepted } from '../../incidents/acknowledged.ts'
 import type { RepairStatus } from '../../incidents/alerts/types.ts'
+import { isReported } from '../../incidents/diagnosis/record.ts'
 import { findFault, isOfOtherService, isOnItsWay } from '../../incidents/diagnosis/same-fault.ts'
 import type { Incidents, PresentProblem } from '../../incidents/incidents.ts'
 import type { StepOf } from '../../incidents/next-step.ts'
@@ -28,6 +29,7 @@ import { inputOf, isAttemptOf, isRequested } from '../../incidents/repairs/plan.
 import type { RepairOutcome } from '../../incidents/repairs/repair.ts'
 import type { Incident } from '../../incidents/store.ts'
 import type { JobSite } from '../../jobs/steps/types.ts'
+import { whyNoUndo } from '../../jobs/trials/kept.ts'
 import { findHarmful } from '../../jobs/trials/script/record.ts'
 import { findLastUndo } from '../../jobs/trials/taken-back.ts'
 import type { AutomationLevel } from '../../safety/levels.ts'
@@ -283,6 +285,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     const step = describeCourse(course, {
       refusals: offers.listRefusals(incident?.id),
       undo: isServiceOutage(problem) ? findLastUndo(jobs, problem.object) : undefined,
+      canUndo: ({ id }) => !whyNoUndo(jobs, jobs.find(id)!, clock.now(), options.siteOf),
       problem,
       incident: incident?.id,
       promised: incident && announced.of(incident.id),
@@ -337,6 +340,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     const problem = problemOf(input)
     if (problem) return builtInOf(input)?.outcome?.(problem, input.steps)
     const next = incidents.problemsOf(input.object).find((one) => one.incident === input.incident)
+    if (next && isReported(next)) return 'other-cause'
     if (next && isOnItsWay(next)) return 'starting'
     return next && isOfOtherService(input.fault, findFault(next)) ? 'other-cause' : undefined
   }

@@ -26,6 +26,7 @@ export type Occasion = DecisionContext & {
   refusals?: readonly RunbookRefusal[]
   /** The last Undo in its machine. */
   undo?: Job | undefined
+  canUndo?(job: Job): boolean
   /** The announcement that has not been taken back. */
   promised?: ReturnType<Announced['of']>
 }

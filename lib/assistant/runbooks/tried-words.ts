@@ -3,7 +3,7 @@
 import { capitalised, list } from '../../base/format.ts'
 import type { Job } from '../../base/job.ts'
 import { harmless } from '../../base/sanitize.ts'
-import { listDiagnoses } from '../../incidents/diagnosis/record.ts'
+import { isReported, listDiagnoses } from '../../incidents/diagnosis/record.ts'
 import { findFault, isOfOtherService } from '../../incidents/diagnosis/same-fault.ts'
 import type { Problem } from '../../incidents/problems/problems.ts'
 import type { Course } from '../../incidents/repairs/course.ts'
@@ -30,7 +30,7 @@ export const describeRefusal = (
 
 /** The service has not worked since that Undo, so no repair has failed. */
 const describeUndo = ({ undo, problem, now }: Occasion): string | undefined =>
-  undo && (undo.endedAt ?? now) >= (problem.outage?.passedAt ?? now)
+  undo && !isReported(problem) && (undo.endedAt ?? now) >= (problem.outage?.passedAt ?? now)
     ? `The problem is back since ${harmless(undo.by.name)} pressed Undo.`
     : undefined
 

@@ -75,6 +75,8 @@ export type Checks = {
   attempt: RunCheck
   /** Runs the checks of a guest or node, by its key, after an action on it. */
   afterAction(machine: string): void
+  /** The present outage of this check is no sign of flapping. */
+  excuseOutage(name: string): void
   tokenOf(name: string): string | undefined
   /** It also accepts a URL from before a restore, which cannot be shown any more. */
   hasFormerToken(name: string): boolean
@@ -476,6 +478,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
     },
     runNow: (name) => watchOf(name).runNow(),
     attempt: options.run,
+    excuseOutage: (name) => watches.get(idOf(name))?.excuseOutage(),
     afterAction(machine) {
       for (const watch of all().filter(({ check }) => machineOf(check) === machine)) {
         watch.expectChange()

@@ -138,6 +138,8 @@ export type CheckState = Pick<
   last: (CheckResult & { at: number }) | undefined
   /** It goes down and comes back by itself, again and again. */
   isFlapping: boolean
+  /** While it flaps: when the first of its last short outages began. */
+  flapsSince?: number | undefined
   /** With a schedule: the run whose call is awaited. */
   dueAt?: number | undefined
   /** Another guest has its VMID now. */

@@ -40,8 +40,11 @@ const CONFIRM_MS = seconds(2)
 const OUTAGE = { every: seconds(5), lasts: minutes(5) }
 /** A service that is being started gets this long for its first answer. */
 const START_MS = minutes(3)
+/** An outage that begins within this time after an action on its guest belongs to that action. */
+const AFTER_ACTION_MS = minutes(1)
 const PAUSED: CheckResult = { code: 'cannot-run', text: 'paused' }
-const FLAPS = 3
+/** So many short outages within this time are flapping. A longer outage has an incident of its own. */
+const FLAPS = { count: 3, withinMs: hours(1), shortMs: minutes(5) }
 export const DAY_HOURS = 24
 /** Jobs that call this often get a full interval after a start of Jarvis, which may have missed calls. */
 const FREQUENT_S = 300
@@ -58,7 +61,11 @@ export const createWatch = (options: Options) => {
   let last: CheckState['last']
   let failedAt = memory.downSince
   let failingMs = stopwatch(clock, failedAt ?? since)
-  let recoveries: number[] = []
+  /** Its last short outages that nothing has excused, the oldest first. */
+  let flaps: { from: number; until: number }[] = []
+  let isOutageExcused = false
+  /** It is set from the last action on its guest. */
+  let sinceActionMs: (() => number) | undefined
   let running: Promise<void> | undefined
   let cancel: (() => void) | undefined
   const endedOutages: CheckOutage[] = []
@@ -94,16 +101,36 @@ export const createWatch = (options: Options) => {
 
   const isStarting = (): boolean => startingMs !== undefined && startingMs() < START_MS
 
+  /** A service that flaps slowly needs longer to prove that it is stable. */
+  const findFlapping = (): number | undefined => {
+    if (flaps.length < FLAPS.count) return undefined
+    const [first, { until }] = [flaps[0]!, flaps.at(-1)!]
+    const spanMs = until - first.until
+    const isOften = spanMs <= Math.max(FLAPS.withinMs, flapMs)
+    return isOften && isWithin(until, Math.max(spanMs, flapMs), clock.now())
+      ? first.from
+      : undefined
+  }
+
+  const countFlap = (until: number): void => {
+    const isShort = until - since <= Math.max(FLAPS.shortMs, flapMs / 2)
+    const followsAction =
+      sinceActionMs !== undefined && sinceActionMs() < until - since + AFTER_ACTION_MS
+    if (isShort && !isOutageExcused && !followsAction)
+      flaps = [...flaps, { from: since, until }].slice(-FLAPS.count)
+  }
+
   const stateNow = (): CheckState => {
     const { hasPassed, owner, passedAt, pushedAt, isPaused, wasDown } = memory
-    const isFlapping = recoveries.length >= FLAPS
+    const flapsSince = findFlapping()
     const known = { hasPassed, passedAt, pushedAt, isPaused, wasDown, owner: named ?? owner }
     return {
       check,
       status,
       since,
       last,
-      isFlapping,
+      isFlapping: flapsSince !== undefined,
+      flapsSince,
       isRetrying: isRetrying(),
       isInMaintenance,
       isOfEarlierGuest,
@@ -169,8 +196,8 @@ export const createWatch = (options: Options) => {
     const isExcused = isInMaintenance || isStarting()
     const isFailure = result.code !== 'ok' && result.code !== 'cannot-run' && !isExcused
     failedAt = isFailure ? (failedAt ?? now) : undefined
-    recoveries = recoveries.filter((at) => isWithin(at, flapMs, now))
-    if (status === 'down' && next === 'up' && check.type !== 'push') recoveries.push(now)
+    if (status === 'down' && next === 'up' && check.type !== 'push') countFlap(now)
+    if (next !== 'down') isOutageExcused = false
     if (next !== status) since = failedAt ?? now
     // After the clock was set back, no look into the guest would be newer than the failure.
     since = Math.min(since, now)
@@ -282,7 +309,7 @@ export const createWatch = (options: Options) => {
       if (isPaused === Boolean(memory.isPaused)) return
       startingMs = awaitsStart ? stopwatch(clock, clock.now()) : undefined
       memory.isPaused = isPaused || undefined
-      recoveries = []
+      flaps = []
       since = clock.now()
       awaitAnew()
       if (!isPaused) last = undefined
@@ -299,7 +326,7 @@ export const createWatch = (options: Options) => {
       isInMaintenance = isOn
       status = 'pending'
       since = clock.now()
-      recoveries = []
+      flaps = []
       last = undefined
       failedAt = undefined
       if (memory.downSince !== undefined) memory.wasDown = true
@@ -313,9 +340,13 @@ export const createWatch = (options: Options) => {
       onChange(before, state)
       if (!isOn) void runNow()
     },
-    /** Somebody has acted on its guest: what follows is no flapping. */
+    /** Somebody has acted on its guest: what follows is no flapping, but one more outage shows that it has not helped. */
     expectChange(): void {
-      recoveries = []
+      flaps = flaps.slice(1 - FLAPS.count)
+      sinceActionMs = stopwatch(clock, clock.now())
+    },
+    excuseOutage(): void {
+      isOutageExcused = status === 'down'
     },
     stop(): void {
       isStopped = true

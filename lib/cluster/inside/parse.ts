@@ -244,6 +244,7 @@ const parseContainers = (text: string): Listed[] => {
         exitCode: code === undefined ? undefined : Number(code),
         health: health as GuestContainer['health'],
         isLooping: state === 'restarting' || (restarts.get(id) ?? 0) >= LOOP_RESTARTS,
+        ...(restarts.get(id) ? { hasCrashed: true } : {}),
         isYoung: /^Up .*(?:second|minute)/.test(status),
       },
     ]

@@ -97,6 +97,8 @@ export type GuestContainer = {
   health?: 'healthy' | 'unhealthy' | 'starting' | undefined
   /** Docker waits to restart it, or has just done so for at least the third time. */
   isLooping?: boolean | undefined
+  /** Docker itself has just started it again. A restart on request resets that count. */
+  hasCrashed?: boolean
   /** It has run for less than an hour. */
   isYoung?: boolean | undefined
   /** Of one that has exited. */

@@ -9,7 +9,7 @@
  */
 
 import { harmless } from '../../base/sanitize.ts'
-import { nameService } from '../../cluster/applications/find.ts'
+import { findByService, nameService } from '../../cluster/applications/find.ts'
 import { listRemoved } from '../../cluster/applications/removed.ts'
 import type { WorkingVersion } from '../../cluster/changes/working-version.ts'
 import type { CheckState } from '../../cluster/checks/types.ts'
@@ -27,16 +27,17 @@ import {
 } from './evidence/collect.ts'
 import { isBooting, isUnderMaintenance } from './evidence/excuses.ts'
 import { hasWorkingClients, listChecksOf } from './evidence/need-states.ts'
-import { examinedIn, isSameService } from './evidence/target.ts'
+import { examinedIn, isSameService, serviceOf } from './evidence/target.ts'
 import type { OutageEvidence } from './evidence/types.ts'
 import { meaningOf, rankReason } from './reasons.ts'
 import type { Diagnosis, Outage, Restraint } from './record.ts'
-import { isStrong, type Suspect } from './record.ts'
+import { isReported, isStrong, type Suspect } from './record.ts'
 import type { OutageScene } from './scene.ts'
 import { findSupervisorFault } from './supervisor.ts'
 import { listSuspectsAround } from './suspects/around.ts'
 import { listInsideSuspects } from './suspects/inside.ts'
 import { rankSuspects } from './suspects/rank.ts'
+import { listRecentSuspects } from './suspects/recent.ts'
 import { listRelapseSuspects } from './suspects/relapses.ts'
 import type { FailingProblem } from './suspects/types.ts'
 import { listUpdateSuspects } from './suspects/updates.ts'
@@ -82,6 +83,18 @@ export const recordChecked = (
   return { outage, diagnosed, evidence }
 }
 
+/** The record of checks that flap is the same between their outages, so that their steps and suspects stay. */
+export const recordFlapping = (states: readonly CheckState[], scene: OutageScene): Outage => {
+  const { outage, evidence } = recordChecked(states, scene)
+  const service = evidence.guest && serviceOf(evidence.state)
+  return {
+    ...outage,
+    diagnoses: service ? [{ reason: 'flapping', cause: 'unknown', service }] : [],
+    restraint: outage.restraint ?? 'flapping',
+    flapsSince: evidence.state.flapsSince,
+  }
+}
+
 /** Evidence and reason for a service without a check. Returns undefined while the service works. */
 export const recordUnchecked = (
   service: ServiceOwner,
@@ -115,8 +128,21 @@ export const recordUnchecked = (
   return { ...outage, restraint, lacksPolicy }
 }
 
+const listSuspectsOfReport = (problem: FailingProblem, scene: OutageScene): Suspect[] => {
+  const { object: machine, outage } = problem
+  const application = findByService(scene.applicationsOf?.(machine), outage?.diagnoses[0]?.service)
+  const at = outage?.since ?? scene.now
+  return [
+    ...listInsideSuspects(problem, scene),
+    ...listRecentSuspects({ machine, at }, application?.services ?? [], scene),
+    ...listSuspectsAround(problem, scene),
+    ...listUpdateSuspects(problem, scene),
+  ]
+}
+
 /** Suspects: all changes that may have caused a failure, the likeliest first. */
 export const findSuspects = (problem: FailingProblem, scene: OutageScene): Suspect[] => {
+  if (isReported(problem)) return rankSuspects(listSuspectsOfReport(problem, scene))
   const inside = listInsideSuspects(problem, scene)
   const others = inside.some(isStrong)
     ? []

@@ -715,6 +715,22 @@ const meanings = {
     isUnseen: true,
     isPassing: true,
   },
+  flapping: {
+    cause: 'unknown',
+    blame: 'unready',
+    says: '{service} keeps failing for a short time',
+    past: '{it} kept failing for a short time',
+    advice: READ_LOG,
+    step: RESTART_WHEN_STALLED,
+  },
+  'reported-broken': {
+    cause: 'unknown',
+    blame: 'unready',
+    says: 'Jarvis sees no failure, but {detail} says that it is broken',
+    past: '{it} was reported as broken',
+    advice: READ_LOG,
+    step: RESTART_ON_CLICK,
+  },
   // Only a service without a check has the next four reasons.
   unhealthy: {
     cause: 'hangs',

@@ -199,6 +199,10 @@ export type Outage = {
   isStarved?: boolean | undefined
   /** Its container has no restart policy, so it may be a job that must not run again and again. */
   lacksPolicy?: boolean | undefined
+  /** Of a service that flaps: when the first of its short outages began. */
+  flapsSince?: number | undefined
+  /** Of an application that is reported as broken: the id of the last repair that is said not to have helped. */
+  stillBrokenAfter?: number | undefined
 }
 
 /** A problem or an incident. */
@@ -206,6 +210,10 @@ export type WithOutage = { outage?: Outage | undefined }
 
 export const listDiagnoses = ({ outage }: WithOutage): readonly Diagnosis[] =>
   outage?.diagnoses ?? []
+
+/** Only the word of a person speaks for this outage, so only a person can tell whether a step has helped. */
+export const isReported = (problem: WithOutage): boolean =>
+  listDiagnoses(problem)[0]?.reason === 'reported-broken'
 
 export const listSuspects = ({ outage }: WithOutage): readonly Suspect[] => outage?.suspects ?? []
 

@@ -13,7 +13,7 @@ import type { Application } from '../../cluster/applications/types.ts'
 import { CORE, isCoreInDoubt } from '../../cluster/inside/home-assistant.ts'
 import { isListedIn } from '../diagnosis/evidence/groups.ts'
 import { isStore } from '../diagnosis/needs.ts'
-import { isStrong, listDiagnoses, listSuspects } from '../diagnosis/record.ts'
+import { isReported, isStrong, listDiagnoses, listSuspects } from '../diagnosis/record.ts'
 import { isOnItsWay } from '../diagnosis/same-fault.ts'
 import { isOpen } from '../diagnosis/scene.ts'
 import { decideStep } from '../repairs/decide.ts'
@@ -36,6 +36,7 @@ const STANDINGS = [
   'to be started again',
   'at fault',
   'on its way back',
+  'reported',
   'excused',
   'unconfirmed',
 ] as const
@@ -61,6 +62,7 @@ const findStanding = (
   const { now } = scene
   const repairs = before.flatMap(({ id }) => scene.repairsOf?.(id) ?? [])
   if (repairs.some((one) => one.problem === problem.id && !one.endedAt)) return 'in repair'
+  if (isReported(problem)) return 'reported'
   const isUntried = !repairs.some((one) => one.problem === problem.id && one.endedAt! >= since)
   // A part that has waited for the repair of another one gets its turn afterwards.
   const turnBegan = Math.max(since, ...repairs.map(({ endedAt = 0 }) => (isUntried ? endedAt : 0)))

@@ -63,6 +63,8 @@ export type NextStep = {
   button?: FindingButton | undefined
   /** A way back, or a repair that Jarvis advises against. */
   otherButton?: FindingButton | undefined
+  /** These buttons stand beside the main one, and only a person may press them. */
+  answers?: readonly FindingButton[] | undefined
   /** Its repair has further steps to take, so the incident stays open even if the first one has ended the problem. */
   isUnfinished?: boolean | undefined
 }

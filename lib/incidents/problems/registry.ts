@@ -36,6 +36,7 @@ import { nodeFileSystemProblems } from './subjects/node-file-systems.ts'
 import { nodeProblems } from './subjects/nodes.ts'
 import { ownProblems } from './subjects/own.ts'
 import { poolProblems } from './subjects/pools.ts'
+import { reportedProblems } from './subjects/reported.ts'
 import { restoreTestProblems } from './subjects/restore-tests.ts'
 import { securityProblems } from './subjects/security.ts'
 import { serviceProblems } from './subjects/services.ts'
@@ -81,6 +82,7 @@ export const subjects = [
   fileSystemProblems,
   mountInGuestProblems,
   containerProblems,
+  reportedProblems,
   stalledBackupProblems,
   backupProblems,
   backupJobProblems,

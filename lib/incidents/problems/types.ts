@@ -19,6 +19,7 @@ import type { ClusterFacts, NodeFacts } from '../../cluster/probes/topics.ts'
 import type { GuestRef } from '../../cluster/proxmox/guests.ts'
 import type { Upid, Vmid } from '../../cluster/proxmox/types.ts'
 import type { NodeBoot, RestoreTest, TaskReport } from '../../cluster/state/past.ts'
+import type { BrokenReport } from '../broken-reports.ts'
 import type { Outage } from '../diagnosis/record.ts'
 import type { OutageScene } from '../diagnosis/scene.ts'
 import type { Problem } from './problems.ts'
@@ -174,6 +175,7 @@ export type Scene<Own extends string = never> = OutageScene & {
   severityOf?: ((problem: string) => ProblemSeverity | undefined) | undefined
   /** The problems whose repair has steps left, as their rules last found them. They stay until it has ended. */
   unfinished?: readonly (Finding & { id: string; kind: string })[] | undefined
+  brokenReports?: readonly BrokenReport[] | undefined
   /** The problems of the last look, also those that do not count yet, and those that clear. */
   listKnown?(): Problem[]
   /** The repairs that the incident of the problem with this id has had, whichever part they were for. A running one has no end. */

@@ -14,6 +14,7 @@ import {
   findQuestioned,
   hasCauseInside,
   isBrokenInside,
+  isReported,
   isStrong,
   type Suspect,
 } from '../diagnosis/record.ts'
@@ -154,6 +155,7 @@ export const isUnasked = ({ when }: OutageDecision): boolean => when === 'now' |
 
 export const decideStep = (step: StepKind, facts: DecisionFacts): OutageDecision => {
   const { now, outage, isLeftByRule, personActedAt, atWork, isInstalling } = facts
+  if (isReported(facts)) return decideForReport(step, facts)
   // What its owner may have meant calls for no reboot and no restore, until the mild step has not helped.
   const mayBeMeant = outage?.restraint === 'may-be-meant' || outage?.restraint === 'disabled'
   if (mayBeMeant && !facts.hasRepairFailed && ADD_LOAD.includes(step)) return OTHER_CAUSE
@@ -183,6 +185,12 @@ export const decideStep = (step: StepKind, facts: DecisionFacts): OutageDecision
   if (isInstalling && (step === 'reboot' || step === 'force-stop')) return click('installing')
   return at > dueAt ? { when: 'at', code: 'persons-turn', at, isDiscouraged } : decision
 }
+
+/** No evidence speaks for or against a step, so each one waits for a click. */
+const decideForReport = (step: StepKind, { outage }: DecisionFacts): OutageDecision =>
+  step === 'docker' && outage?.diagnoses[0]?.service?.kind !== 'container'
+    ? NEVER
+    : click('owners-choice')
 
 const decideByEvidence = (step: StepKind, facts: DecisionFacts): OutageDecision => {
   const { outage } = facts

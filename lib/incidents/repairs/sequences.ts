@@ -29,12 +29,12 @@ import {
 } from './service.ts'
 import { restartSupervisor } from './supervisor.ts'
 
-/** What has failed: a check, or a unit or container without one. A `loop` is a container that Docker keeps restarting. */
+/** What has failed: a check, or a unit or container without one. A `loop` is a container that Docker keeps restarting. A `report` is only the word of a person. */
 const ALL = ['check', 'unit', 'container', 'loop'] as const
-type Failed = (typeof ALL)[number] | 'node-unit'
+type Failed = (typeof ALL)[number] | 'node-unit' | 'report'
 const ALSO_ON_NODES: readonly Failed[] = [...ALL, 'node-unit']
 
-/** Without a check, nothing could tell whether a reboot or a restore has helped. */
+/** Without a check or a person, nothing could tell whether a reboot has helped. Only a check can tell that of a restore. */
 const STEPS: readonly [Repair, readonly Failed[]][] = [
   [resumeGuest, ['check']],
   [remakeFolder, ALSO_ON_NODES],
@@ -44,16 +44,17 @@ const STEPS: readonly [Repair, readonly Failed[]][] = [
   [startNodeUnit, ['node-unit']],
   [startContainer, ['container']],
   [restartSupervisor, ['check', 'container']],
-  [takeBackChange, ALSO_ON_NODES],
+  [takeBackChange, [...ALSO_ON_NODES, 'report']],
   [revertNodeChange, ALSO_ON_NODES],
   [startInSafeMode, ['check', 'container']],
   [restartNeed, ['check']],
-  [revertChange, ALL],
+  [revertChange, [...ALL, 'report']],
   [raiseMemory, ['check']],
-  [revertImages, ALL],
-  [restartApplication, ['check']],
-  [restartDocker, ['check']],
-  [rebootGuest, ['check']],
+  [revertImages, [...ALL, 'report']],
+  [restartService, ['report']],
+  [restartApplication, ['check', 'report']],
+  [restartDocker, ['check', 'report']],
+  [rebootGuest, ['check', 'report']],
   [forceRestart, ['check']],
   [bootFormerKernel, ALL],
   [rollBackSnapshot, ALL],

@@ -95,6 +95,7 @@ const watchSite = (watched: Watched, site: Site, onStop: OnStop): WatchedSite =>
     examine: site.insides?.examine,
     diagnosis: openDiagnosis(watched, site, onStop),
     checks: () => checksIn(watched, site),
+    excuseOutage: watched.checks.excuseOutage,
     checkNames: () => new Set(watched.checks.list().map(({ check }) => check.name.toLowerCase())),
     restoreTests: () => records.tests.latest(id),
     openEnvironments: () => (site === watched.sites.home ? listOpenEnvironments(db, site) : []),

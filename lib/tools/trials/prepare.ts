@@ -88,9 +88,11 @@ const planParts = async (request: TrialRequest): Promise<PlannedTrialPart[]> => 
 const isReverted = (suspect: Suspect, changes: readonly Change[]): boolean =>
   changes.some(({ id }) => suspect.changes.includes(id) || suspect.smallest?.changes.includes(id))
 
-/** A mistake in a file stays, and a service in a crash loop seems to work between its crashes. */
+/** A mistake in a file stays, and a service in a crash loop seems to work between its crashes. So does one that is only reported as broken. */
 const mayEndByItself = ({ diagnoses: [first] }: Outage, isNamed: boolean): boolean =>
-  first?.reason !== 'crash-loop' && !(isNamed && first?.flaw?.kind === 'bad-config')
+  first?.reason !== 'crash-loop' &&
+  first?.reason !== 'reported-broken' &&
+  !(isNamed && first?.flaw?.kind === 'bad-config')
 
 /** Lists the outages that blame one of the changes, or the service. */
 export const listOutages = (

@@ -36,7 +36,7 @@ export type IntentAnswer = {
   /** The message is this order. It has not run yet. */
   call?: OrderCall | undefined
   /** Carries out a `call` that is no tool, and says what it has done. */
-  perform?: ((by: Requester) => string) | undefined
+  perform?: ((by: Requester) => string | ShownIncident) | undefined
   /** Reads the answer from the cluster. */
   read?: (() => Promise<string>) | undefined
   /** Orders and questions that would work, for buttons. */

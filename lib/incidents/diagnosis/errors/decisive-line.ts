@@ -153,15 +153,19 @@ const hasFailedWithCode = (
       other === name && ['exit-code', 'loop', 'start-limit-hit'].includes(end?.result ?? ''),
   ) || containers.some((one) => one.name === name && one.isLooping)
 
-/** `passedAt`: when a check last saw the service work (ms). Returns undefined if its log explains nothing. */
+/**
+ * `passedAt`: when a check last saw the service work (ms). `mayBeRare`: no check makes it repeat its error, so each
+ * line since then counts. Returns undefined if its log explains nothing.
+ */
 export const findError = (
   service: ExaminedService | undefined,
   inside: Inside | undefined,
   passedAt?: number,
+  mayBeRare = false,
 ): ServiceError | undefined => {
   if (!service || !inside) return undefined
   const workedAt = passedAt ?? service.workedAt ?? 0
-  const from = Math.max(workedAt - LOOK_MS, findStartOfRun(service, inside))
+  const from = Math.max(workedAt - LOOK_MS, mayBeRare ? 0 : findStartOfRun(service, inside))
   const recent = service.log
     .filter(({ lastAt = from }) => lastAt >= from)
     .filter(({ text }) => !OF_A_CHECK.test(text))

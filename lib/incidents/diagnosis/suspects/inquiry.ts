@@ -16,6 +16,8 @@ export type SuspectInquiry = Clues & {
   service: ServiceState
   changes: readonly Change[]
   passedAt: number
+  /** A check that passes proves no release. */
+  doubtsChecks?: boolean
   isOwnRepair?(change: TimeSpan): boolean
 }
 

@@ -20,7 +20,7 @@ export const listRelapseSuspects = (problem: FailingProblem, scene: OutageScene)
   const survey = service && scene.changes?.surveyOf(machine)
   const known = survey?.services.find((one) => isSameService(one, service))
   if (!scene.changes || !survey || !known || !cause || liesElsewhere(cause) || failedNeed) return []
-  const firstAt = scene.relapsesSince?.(problem)
+  const firstAt = problem.outage?.flapsSince ?? scene.relapsesSince?.(problem)
   if (firstAt === undefined) return []
   const { copies } = scene.changes
   const changes = scene.changes.of(machine).filter((one) => !scene.isOwnRepair?.(machine, one))

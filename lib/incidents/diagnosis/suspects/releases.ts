@@ -12,7 +12,7 @@ const PROVES_MS = minutes(3)
 /** No restart proves the release of a site, so its check does. */
 export const dropProvedReleases = (inquiry: SuspectInquiry): SuspectInquiry => {
   const { service, changes, passedAt } = inquiry
-  if (!service.program?.isSite) return inquiry
+  if (!service.program?.isSite || inquiry.doubtsChecks) return inquiry
   const open = changes.filter(
     ({ kind, latest }) => kind !== 'version' || latest + PROVES_MS > passedAt,
   )

@@ -77,6 +77,13 @@ export const describeEdit = (suspect: Suspect, moment: Moment): string =>
 export const describeRelapses = (suspect: Suspect, moment: Moment): string =>
   `It has kept failing since ${describeChange(suspect)} ${describeTime(suspect, moment)}`
 
+export const describeRecent = (suspects: readonly Suspect[], moment: Moment): string => {
+  const changes = suspects
+    .slice(0, MOST_NAMED)
+    .map((one) => (one.settings ? describeChange(one) : describeEdit(one, moment).slice(0, -1)))
+  return `${changes.length > 1 ? 'One of these changes' : 'This change'} may be the cause: ${list(changes)}.`
+}
+
 const describeEvidence = (
   suspects: readonly Suspect[],
   passedAt: number,

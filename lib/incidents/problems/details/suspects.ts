@@ -1,7 +1,13 @@
 /** Puts the suspects of a failure into its outage, and begins its account with them. Pure. */
 import { minutes } from '../../../base/clock.ts'
 import { findSuspects } from '../../diagnosis/outages.ts'
-import { isInside, listDiagnoses, type Outage, type Restraint } from '../../diagnosis/record.ts'
+import {
+  isInside,
+  isReported,
+  listDiagnoses,
+  type Outage,
+  type Restraint,
+} from '../../diagnosis/record.ts'
 import { findWorkedAt, UNSEEN_MS } from '../../diagnosis/suspects/around.ts'
 import { findPassedAt } from '../../diagnosis/suspects/inside.ts'
 import { isRemoval } from '../../diagnosis/suspects/rank.ts'
@@ -9,6 +15,7 @@ import { listUpdatesBefore } from '../../diagnosis/suspects/updates.ts'
 import {
   describeEdit,
   describePastCause,
+  describeRecent,
   describeRelapses,
   describeSuspects,
   describeUpdate,
@@ -69,7 +76,7 @@ const addSuspects = (problem: Problem, scene: Scene): Problem => {
   const words = { ...problem.words }
   const evidence = [...problem.evidence]
   const [first] = suspects
-  const isInQuestion = mayBeMeant(outage, scene.now)
+  const isInQuestion = !isReported(problem) && mayBeMeant(outage, scene.now)
   if (first) {
     const workedAt = isInside(first)
       ? findPassedAt(problem, scene)
@@ -78,7 +85,8 @@ const addSuspects = (problem: Problem, scene: Scene): Problem => {
     words.changed = hasFailed
       ? describeSuspects(isInQuestion ? [{ ...first, isCause: true }] : suspects, workedAt, scene)
       : describeEdit(first, scene)
-    if (first.isCause && hasFailed) words.past = describePastCause(first, words.isPlural)
+    if (isReported(problem)) words.changed = describeRecent(suspects, scene)
+    else if (first.isCause && hasFailed) words.past = describePastCause(first, words.isPlural)
     // A restart ends most relapses before an alert is due, so their recovery names the change.
     if (first.evidence === 'relapse') words.past = describeRelapses(first, scene)
     evidence.push(pageLine('What changed', words.changed))

@@ -2,9 +2,10 @@
 
 import { isIPv6 } from 'node:net'
 import { days, minutes, seconds } from '../../../base/clock.ts'
-import { count, withStop } from '../../../base/format.ts'
+import { count, timeOfDay, withStop } from '../../../base/format.ts'
 import { isKeyOf } from '../../../base/keys.ts'
 import { harmless } from '../../../base/sanitize.ts'
+import type { ProblemWords } from '../../../base/sentences/problem.ts'
 import { paths } from '../../../base/urls.ts'
 import { withParts } from '../../../cluster/checks/names.ts'
 import type { Check, CheckState, ResultCode } from '../../../cluster/checks/types.ts'
@@ -17,7 +18,8 @@ import {
   WAIT_FOR_CAUSE_MS,
 } from '../../diagnosis/evidence/failing-checks.ts'
 import { type CheckGroup, groupFailingChecks, isListedIn } from '../../diagnosis/evidence/groups.ts'
-import { meaningOf } from '../../diagnosis/reasons.ts'
+import { recordFlapping } from '../../diagnosis/outages.ts'
+import { describePast, meaningOf } from '../../diagnosis/reasons.ts'
 import { listDiagnoses } from '../../diagnosis/record.ts'
 import { listSteps } from '../../repairs/sequences.ts'
 import { restartService } from '../../repairs/service.ts'
@@ -76,6 +78,14 @@ const commandOf = (check: Check): string => {
 const staysDown = ({ status, since }: CheckState, { now }: Scene): boolean =>
   status === 'down' && now - since >= WAIT_FOR_CAUSE_MS
 
+const describeFlapping = (states: readonly CheckState[], scene: Scene): ProblemWords => {
+  const since = timeOfDay(states[0]!.flapsSince ?? scene.now, scene.timeZone ?? 'UTC')
+  return {
+    why: [`It has gone down and come back by itself at least three times since ${since}.`],
+    past: describePast('flapping'),
+  }
+}
+
 export const findingOf = (group: CheckGroup, scene: Scene): Finding[] => {
   const { object, states } = group
   const [first] = states as [CheckState]
@@ -103,17 +113,15 @@ export const findingOf = (group: CheckGroup, scene: Scene): Finding[] => {
       },
     ]
   }
-  // A task or another incident may have explained each failure, which only the next one can tell.
-  const isBetweenFailures = states.every(({ status }) => status !== 'down')
-  if (isBetweenFailures && scene.sinceOf?.(group.id) === undefined) return []
   const found = explain(group, scene)
   if (!found) return []
   const texts = [...new Set(states.slice(0, 3).map(({ last }) => harmless(last?.text)))]
   const { circumstance, sentence, facts = [], words, ...detail } = found
   const results = texts.join('; ')
   const reason = circumstance ?? (sentence ? `. ${sentence}` : `: ${results}`)
-  const isFlapping = states.every((state) => state.isFlapping && !staysDown(state, scene))
-  if (isFlapping && found.outage) found.outage.restraint ??= 'flapping'
+  const isFlapping = states.every(
+    (state) => state.isFlapping && (found.isWaiting || !staysDown(state, scene)),
+  )
   const applications = applicationsIn(states)
   const is = applications.length > 1 ? 'are' : 'is'
   const [application, parts] = applications[0]!
@@ -135,7 +143,8 @@ export const findingOf = (group: CheckGroup, scene: Scene): Finding[] => {
       words: {
         ...words,
         headline: `{name} ${state}`,
-        why: isFlapping || circumstance ? [] : why,
+        why: circumstance ? [] : why,
+        ...(isFlapping && describeFlapping(states, scene)),
         isPlural: applications.length > 1,
       },
       says: isFlapping ? state : `${how('down')}${reason}`,
@@ -144,7 +153,13 @@ export const findingOf = (group: CheckGroup, scene: Scene): Finding[] => {
           ? 'Cloudflare cannot reach your tunnel. Check cloudflared and your internet connection.'
           : (NEXT_STEPS[code] ?? 'Check the service and its host.'),
       ...detail,
-      ...(isFlapping && { severity: 'warn', isCertain: true, mayRepair: false }),
+      ...(isFlapping && {
+        outage: recordFlapping(states, scene),
+        severity: 'warn',
+        isCertain: true,
+        isWaiting: false,
+        mayRepair: false,
+      }),
       ...(isMinor && { severity: 'info' }),
       // No lost node or storage explains these.
       ...((first.check.type === 'push' || code === 'certificate') && { isCertain: true }),

@@ -1,0 +1,84 @@
+/** Short outages that repeat become one incident, unless somebody has caused them. */
+import * as assert from 'uvu/assert'
+import { installHomeAssistant } from '../../../../lab/home-assistant/guest.ts'
+import { writeFile } from '../../../../lab/world/files.ts'
+import { restartUnit } from '../../../../lab/world/insides.ts'
+import { minutes, seconds } from '../../../../lib/base/clock.ts'
+import { CONFIG } from '../../../support/away-stage.ts'
+import { openChecked } from '../../../support/checked-stage.ts'
+import { approveIn } from '../../../support/people-on-stage.ts'
+import { stageSuite } from '../../../support/stage.ts'
+
+const { test, open } = stageSuite('short outages that repeat', { hasFiles: true })
+
+const openHome = async () => {
+  const scene = await openChecked(open, ['home'], { level: 3, everySeconds: 20 })
+  const { stage, unit } = scene
+  await stage.pass(minutes(1))
+  const restart = async ({ hasCrashed }) => {
+    await stage.pass(minutes(14))
+    const at = stage.clock.now()
+    if (hasCrashed) unit().crashes = [{ at, result: 'exit-code' }]
+    restartUnit(unit(), at)
+    unit().conduct = { answers: 'closed' }
+    await stage.pass(seconds(70))
+    unit().conduct = undefined
+    await stage.pass(minutes(1))
+  }
+  return { ...scene, restart, subjects: () => scene.alerts().map(({ subject }) => subject) }
+}
+
+test('three outages of 70 seconds are one incident, which suspects the last change', async () => {
+  const { stage, unit, restart, subjects, alerts, step, until, actions } = await openHome()
+  const guest = stage.world.guest(303)
+  writeFile(guest, CONFIG, guest.data.files[CONFIG].text.replace('30', '45'), stage.clock.now())
+  restartUnit(unit(), stage.clock.now())
+  for (const _ of [1, 2]) await restart({ hasCrashed: true })
+  assert.equal(subjects(), [])
+  for (const _ of [3, 4]) {
+    await restart({ hasCrashed: true })
+    assert.equal(subjects(), ['home is flapping between up and down'])
+    assert.is(step().button.text, 'Revert the edit of configuration.yaml')
+  }
+  assert.match(alerts()[0].text, `It has kept failing since ${CONFIG} was edited`)
+  await stage.pass(minutes(25))
+  assert.is(subjects().length, 1)
+  await until(() => subjects().length > 1, minutes(15))
+  assert.equal([subjects()[1], actions()], ['Resolved: home is back', []])
+})
+
+test('restarts on request do not count', async () => {
+  const { restart, subjects } = await openHome()
+  for (const _ of [1, 2, 3]) await restart({ hasCrashed: false })
+  assert.equal(subjects(), [])
+})
+
+test('Core of Home Assistant OS gets a restart, and one more outage brings its incident back', async () => {
+  const prepare = (world) => installHomeAssistant(world, 'app')
+  const { stage, add, alice, step, outages, until } = await openChecked(open, [], { prepare })
+  await add('Home Assistant', 103, 8123, { everySeconds: 20 })
+  const vanish = async () => {
+    await stage.pass(minutes(10))
+    const core = stage.world.docker.find('homeassistant')
+    core.state.since = stage.clock.now()
+    core.conduct = { answers: 'closed' }
+    await stage.pass(seconds(70))
+    core.conduct = undefined
+    await stage.pass(minutes(1))
+  }
+  for (const _ of [1, 2, 3]) await vanish()
+  const [{ incident, says }] = outages()
+  assert.equal(
+    [says, step().button.text],
+    ['is flapping between up and down', 'Restart homeassistant'],
+  )
+  await alice.post(step().button.path)
+  await until(() => stage.safety.approvals.waiting().length > 0)
+  await approveIn(stage, alice, stage.safety.approvals.waiting()[0].id)
+  await until(() => stage.incidents.find(incident).endedAt)
+  await vanish()
+  assert.is(outages()[0].incident, incident)
+  assert.match(step().text, 'The problem is back after restarting')
+})
+
+test.run()
