@@ -9,11 +9,12 @@ import type { Check } from '../lib/cluster/checks/types.ts'
 import type { Wol } from '../lib/cluster/wake-on-lan/magic-packet.ts'
 import type { Auth } from '../lib/safety/accounts/auth.ts'
 import type { ProtectionSettings } from '../lib/safety/dependencies.ts'
+import type { RelayUpstream } from '../lib/workspaces/agents/relay.ts'
 import type { LabControl } from '../routes/context.ts'
 import { addApplications } from './applications.ts'
 import { simulateCheck } from './checks.ts'
-import { createDemoAnthropic } from './claude/anthropic.ts'
 import { type Lab, type LabOptions, startLab } from './lab.ts'
+import { type LlmLab, startLlmLab } from './llm/server.ts'
 import { pastOf } from './past.ts'
 import { startPbs } from './pbs/server.ts'
 import { addPbsStorage } from './pbs/storage.ts'
@@ -24,6 +25,23 @@ import { DOCKER_IN } from './world/insides.ts'
 import { pileUpBackups } from './world/storages.ts'
 import { GiB } from './world/types.ts'
 import { backupVolume } from './world/volumes.ts'
+
+const REPLY = {
+  text: 'This is the simulated model of demo mode.',
+  usage: { in: 900, out: 420, cacheRead: 18_000, cacheWrite: 1200 },
+}
+
+/** The relay reaches this in demo mode, so that no run uses a real key. It starts with the first request. */
+const createDemoAnthropic = () => {
+  let server: Promise<LlmLab> | undefined
+  return {
+    async upstream(): Promise<RelayUpstream> {
+      server ??= startLlmLab({ claude: [REPLY] })
+      return { baseUrl: (await server).claudeUrl, key: 'demo' }
+    },
+    close: async () => (await server)?.close(),
+  }
+}
 
 /** Starts it in this process; `stop` ends it. */
 export const bringUpLab = async ({

@@ -4,8 +4,7 @@ import { AppError, errorText, toAppError } from '../base/errors.ts'
 import type { Job, StepFacts } from '../base/job.ts'
 import { disarmed } from '../base/sanitize.ts'
 import type { JobLogs } from './job-log.ts'
-import { mayPass, patiently } from './patience.ts'
-import { runStep } from './run-step.ts'
+import { mayPass, patiently, type RetryPatience } from './patience.ts'
 import type { JobStore } from './store.ts'
 import type { JobKind, JobStep, StepContext } from './types.ts'
 
@@ -28,6 +27,53 @@ type StepsOptions = {
   endWork(job: number, text: string): void
   whyLapsed(job: number): string | undefined
 }
+
+const DEFAULT_TIMEOUT_MS = minutes(10)
+/** How long a step may take to end after its signal. */
+const GRACE_MS = seconds(0.8)
+
+/**
+ * Resolves with the text of the step. Rejects with its error, with `timeout`, or with the reason of
+ * the signal (cancel, STOP, shutdown), at the latest 0.8 s after it.
+ */
+const runStep = async <Input>(
+  step: JobStep<Input>,
+  context: Omit<StepContext<Input>, 'signal'>,
+  patience: RetryPatience,
+): Promise<string | undefined> => {
+  const { clock, signal: ended } = patience
+  const limitMs = step.timeoutMs ?? DEFAULT_TIMEOUT_MS
+  const limit = new AbortController()
+  const stopTimer = clock.after(limitMs, () => limit.abort(tooSlow(stepTitle(step), limitMs)))
+  const signal = AbortSignal.any([ended, limit.signal])
+  const abandoned = new AbortController()
+  const giveUp = new Promise<never>((_, reject) => {
+    const abandon = () =>
+      void sleep(clock, GRACE_MS, abandoned.signal).then(
+        () => reject(signal.reason),
+        () => undefined,
+      )
+    if (signal.aborted) abandon()
+    else signal.addEventListener('abort', abandon, { once: true })
+  })
+  try {
+    const run = patiently({ ...patience, signal }, () => step.run({ ...context, signal }))
+    const text = await Promise.race([run, giveUp])
+    signal.throwIfAborted()
+    return typeof text === 'string' ? text : undefined
+  } catch (error) {
+    // What a step throws after its signal is only a consequence.
+    throw signal.aborted ? signal.reason : error
+  } finally {
+    stopTimer()
+    abandoned.abort()
+  }
+}
+
+const tooSlow = (name: string, ms: number) =>
+  new AppError('timeout', `"${name}" has not ended within ${Math.round(ms / 1000)} s.`, {
+    next: 'Check the target, then try this step again.',
+  })
 
 /** The returned function runs the open steps and gives the text of the last. It throws what a step throws. */
 export const createStepRunner = ({

@@ -1,7 +1,7 @@
 /** Says why a step waits. A code without a sentence needs none beside the advice of its reason. Pure. */
 
 import { list, timeOfDay } from '../../base/format.ts'
-import { explainWork } from '../diagnosis/presence/words.ts'
+import type { WorkSign } from '../diagnosis/presence/signs.ts'
 import { listDiagnoses, type Restraint, type WithOutage } from '../diagnosis/record.ts'
 import type { OutageDecision, WhyClick } from './decide.ts'
 
@@ -91,6 +91,20 @@ export const explainClick = (
   if (decision.code === 'others-work')
     return `A reboot would interrupt ${list(problem.outage?.stillWorking ?? [])}.`
   return WHY_CLICK[decision.code]
+}
+
+/** Says who is at work in a guest, and until when Jarvis waits. */
+const explainWork = (sign: WorkSign, until: string): string => {
+  switch (sign) {
+    case 'announced':
+      return `Somebody has announced work on the guest, so Jarvis leaves it alone until ${until}.`
+    case 'packages':
+      return `A package manager is running in the guest, so Jarvis waits for it to finish. If it hangs, the wait ends at ${until}.`
+    case 'shell':
+      return `Somebody is using a shell in the guest, so Jarvis waits until ${until}, or longer if that work goes on.`
+    case 'command':
+      return `A command has been running in a shell of the guest, so Jarvis waits until ${until}, or longer if that work goes on.`
+  }
 }
 
 /** The sentence takes the place of the usual one, which only names the time. */

@@ -2,14 +2,14 @@
 
 import { createHash } from 'node:crypto'
 import { someOf } from '../../../base/format.ts'
-import { findArea } from '../../../cluster/changes/node-files.ts'
+import { findArea, restoreRawLines } from '../../../cluster/changes/node-files.ts'
 import { canCreateAgain, isLostFolder } from '../../../cluster/changes/services/compare.ts'
-import type { RevertDiff } from '../../../cluster/changes/types.ts'
+import type { FileVersion, RevertDiff } from '../../../cluster/changes/types.ts'
 import { machineKey } from '../../../cluster/machine.ts'
+import { readText } from '../edits/read.ts'
 import { locateKept } from '../home-assistant/supervisor.ts'
-import { narrowToRawLines } from '../node/raw-lines.ts'
 import { refuse, refuseFor, runScript } from '../run.ts'
-import type { FileWrite, TrialKind, TrialRequest, TrialRun } from '../types.ts'
+import type { FileWrite, InGuest, TrialKind, TrialRequest, TrialRun } from '../types.ts'
 import { listPlainPassages } from './access-rules.ts'
 import { readFromBackup, requireProvedBackup } from './backup.ts'
 import { requireDataInPlace, requireDataOfProgram } from './data.ts'
@@ -79,6 +79,25 @@ const listTakenBack = (
     all.push(...passages)
   }
   return all
+}
+
+/** Of a container's configuration, only the raw lines go back, because its disks and snapshots may have changed since. */
+const narrowToRawLines = async (
+  at: InGuest,
+  { path, from, to }: FileWrite,
+): Promise<FileVersion> => {
+  const { copies } = at.site.changes
+  const { content, version } = await readText(at, path, 'whole')
+  const former = copies.read(to?.id)
+  if (!former) throw refuse('no-copy', `Jarvis has no copy of the former ${path}.`)
+  if (version.id !== from?.id) throw refuseFor('changed', path)
+  if (/^lock:/m.test(content))
+    throw refuse('state', 'The container is locked. Wait until its task has ended.')
+  const wanted = Buffer.from(restoreRawLines(content, former.toString()))
+  const id = copies.identify(createHash('sha256').update(wanted).digest('hex'))
+  copies.keep(version.id!, Buffer.from(content))
+  copies.keep(id, wanted)
+  return { ...version, id }
 }
 
 const plan: TrialKind<FileWrite[]>['plan'] = async (request) => {

@@ -2,7 +2,10 @@
 
 import { AppError } from '../../../base/errors.ts'
 import { clean } from '../../../base/log.ts'
+import type { Proxmox } from '../../../cluster/proxmox/client.ts'
 import { containerParams, type NewContainer } from '../../../cluster/proxmox/container.ts'
+import { grantRole } from '../../../cluster/proxmox/grants.ts'
+import { holds } from '../../../cluster/proxmox/rights.ts'
 import type { ResolvedEnvironment } from '../files/schema.ts'
 import {
   changesAfterCreation,
@@ -12,7 +15,6 @@ import {
 } from './container-settings.ts'
 import { cloneOf, findSource } from './copy-container.ts'
 import { CLEAN_STATE } from './find-container.ts'
-import { requireNetworkRights } from './network-rights.ts'
 import { findPlacement, type Placement } from './placement.ts'
 import { provisionSteps, scriptsAtStart } from './provision-scripts.ts'
 import type { BuildServices } from './services.ts'
@@ -26,6 +28,35 @@ export type BuildPlan = {
   scripts: string[]
   /** Settings that only root of a node can set: `keyctl=1`. */
   needsRoot: string[]
+}
+
+type Vnet = { vnet: string; zone?: string }
+
+/**
+ * The set-up grants only the zone of plain bridges. A VNet needs `SDN.Use` in its own zone, with a VLAN
+ * on that (pve-guest-common, `check_vnet_access`). Throws `forbidden` with the command that grants it.
+ */
+const requireNetworkRights = async (
+  proxmox: Pick<Proxmox, 'get' | 'permissions' | 'tokenId'>,
+  { bridge, vlan }: ResolvedEnvironment['network'],
+): Promise<void> => {
+  if (/^vmbr\d+$/.test(bridge)) return
+  // Nodes without SDN lack this list. Proxmox checks the right again at the creation.
+  const vnets = await proxmox.get<Vnet[]>('/cluster/sdn/vnets').catch((): Vnet[] => [])
+  const zone = vnets.find(({ vnet }) => vnet === bridge)?.zone
+  if (!zone || !/^\w+$/.test(zone)) return
+  const path = `/sdn/zones/${zone}/${bridge}${vlan ? `/${vlan}` : ''}`
+  if (holds(await proxmox.permissions('environments'), path, 'SDN.Use')) return
+  const grant = grantRole({
+    path,
+    role: { name: 'PVESDNUser' },
+    id: proxmox.tokenId('environments'),
+  })
+  throw new AppError(
+    'forbidden',
+    `The API token for environments lacks SDN.Use on ${path}, so it cannot use the network ${bridge}.`,
+    { next: `On a node, as root: ${grant.join('; ')}` },
+  )
 }
 
 /**

@@ -4,7 +4,15 @@
  */
 
 import { createHash } from 'node:crypto'
-import { lstatSync, renameSync, rmSync, statSync } from 'node:fs'
+import {
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { AppError } from '../../../base/errors.ts'
 import { limits, limitText } from '../../../base/limits.ts'
@@ -13,7 +21,6 @@ import { nearest } from '../../../base/suggest.ts'
 import { createFolder, type Listed } from './folder.ts'
 import { type EnvironmentReading, readEnvironment, readSource } from './resolve.ts'
 import { isFileName, type ResolvedEnvironment } from './schema.ts'
-import { createUnreviewed } from './unreviewed.ts'
 
 export type EnvironmentFile = EnvironmentReading & {
   text: string
@@ -63,6 +70,29 @@ export type EnvironmentFiles = {
   unreviewed(file: Pick<EnvironmentReading, 'name' | 'parents'>): EnvironmentFileChange[]
   /** A person has seen these. What was written since stays unreviewed. */
   markReviewed(changes: readonly EnvironmentFileChange[]): void
+}
+
+type Unreviewed = {
+  /** Undefined if a person has written or seen all of the file. */
+  before(name: string): string | undefined
+  keep(name: string, before: string): void
+  clear(name: string): void
+}
+
+/**
+ * For each file that a token or a model has changed: its text from before, empty for a new one. The
+ * copies lie beside the files, so that they outlast a restored database as the files do.
+ */
+const createUnreviewed = (folder: string): Unreviewed => {
+  const pathOf = (name: string) => join(folder, `${name}.yaml`)
+  return {
+    before: (name) => (existsSync(pathOf(name)) ? readFileSync(pathOf(name), 'utf8') : undefined),
+    keep(name, before) {
+      mkdirSync(folder, { recursive: true, mode: 0o700 })
+      writePrivateFile(pathOf(name), before)
+    },
+    clear: (name) => rmSync(pathOf(name), { force: true }),
+  }
 }
 
 /** `data`: the data folder. Puts the shipped files there when there is no folder for them yet. */

@@ -3,6 +3,7 @@
  * mistakes are returned with their lines, because people see them while they type.
  */
 
+import * as z from 'zod'
 import type { FileRead } from '../../../base/input/yaml-folder.ts'
 import { nearest } from '../../../base/suggest.ts'
 import {
@@ -12,11 +13,11 @@ import {
   type YamlText,
 } from '../../../base/yaml/parse-yaml.ts'
 import { readSettings } from '../../../base/yaml/read-settings.ts'
+import { layersOf } from '../../../base/yaml/schema-hints.ts'
 import { mistakesOf } from '../../../base/yaml/schema-mistakes.ts'
 import { findPortsToClose } from '../services/closed-ports.ts'
 import { checkSettings, findDuplicates, findSecrets } from './checks.ts'
 import { identityAt, merge, type RawSettings } from './merge.ts'
-import { partialOf } from './partial.ts'
 import { documentShape, type ResolvedEnvironment, resolvedShape } from './schema.ts'
 
 /** The other files. */
@@ -49,6 +50,23 @@ const DEEPEST = 5
 const MOST_READS = 32
 
 type CountingLibrary = Catalog & { reads: number }
+
+/**
+ * Makes every setting of a schema optional, because the rest comes from the files that it extends.
+ * It has the same checks without defaults; `null` is allowed everywhere, as it deletes a setting.
+ */
+const partialOf = (schema: z.core.$ZodType): z.core.$ZodType => {
+  const inner = layersOf(schema).at(-1)!
+  const error = inner._zod.def.error as z.core.$ZodErrorMap | undefined
+  const params = error ? { error } : {}
+  if (inner instanceof z.ZodObject) {
+    const shape = Object.entries(inner.shape as Record<string, z.core.$ZodType>).map(
+      ([key, value]) => [key, z.nullish(partialOf(value))],
+    )
+    return z.strictObject(Object.fromEntries(shape), params)
+  }
+  return inner instanceof z.ZodArray ? z.array(partialOf(inner.element), params) : inner
+}
 
 const partialShape = partialOf(documentShape)
 
