@@ -233,8 +233,8 @@ for (const [name, ago, isNamed, isOffered] of [
     storage.unpluggedAt = stage.world.now()
     const findAway = () => stage.incidents.problems().find(({ kind }) => kind === 'storage.away')
     await until(() => findAway()?.step, minutes(15))
-    await stage.pass(minutes(1))
-    await until(() => stage.jobs.open().length === 0, minutes(15))
+    // Two rescans come first.
+    await stage.pass(minutes(4))
     const { words, step } = findAway()
     assert.is(words?.changed?.includes(name) ?? false, isNamed)
     assert.is(step.button?.text === `Go back to ${name} 0.9 on ${node}`, isOffered)
