@@ -126,7 +126,8 @@ const keep: Work = async (run, input) => {
     (await once(run.step, 'works unchanged', () => worksUnchanged(run, expected)))
   ) {
     const text = 'The application works again without the revert.'
-    const place = await noteNewBeginning(run, expected.services)
+    // A start moves no data, so a listing that fails is no reason to doubt it.
+    const place = await noteNewBeginning(run, expected.services).catch(() => undefined)
     if (place) throw new AppError('failed', `${text} ${describeDoubt(place)}`, { code: 'unsure' })
     throw new AppError('conflict', text, { code: 'nothing-to-mend' })
   }

@@ -82,6 +82,19 @@ test('nor does the plain start that comes before a revert', async () => {
   await resolvesOnlyAfterDismissal(job)
 })
 
+test('a folder that was made again and is still empty stays in the record until its start is proved', async () => {
+  const { stage, guest, unit, makeFolder } = await openRecorded()
+  const { insides, changes } = stage.sites.home
+  makeFolder()
+  guest.data.dataListing.pop()
+  restartUnit(unit(), stage.world.now())
+  await stage.pass(minutes(1))
+  await insides.look('guest/303')
+  await stage.pass(minutes(1))
+  const [record] = changes.versions.dataOf('guest/303')['homeassistant.service']
+  assert.equal(Object.keys(record.files), [`${PLACE}/home.db`])
+})
+
 test('nor does a start by Jarvis, unless the folder is the old one', async () => {
   const { stage, unit, alerts, until, makeFolder, resolvesOnlyAfterDismissal } =
     await openRecorded()

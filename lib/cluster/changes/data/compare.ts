@@ -259,21 +259,43 @@ export const findEmptied = (
   return 2 * weigh(lost) > weigh(paths) ? { how: 'emptied', path: lost[0]! } : undefined
 }
 
+type Recorded = Pick<DataRecord, 'now' | 'provedNow' | 'places' | 'files' | 'madeByRun'>
+
+/** A run that has made this folder, and has found its other data in place, was no first run. So each start makes the folder. */
+const isScratch = (
+  place: string,
+  { places, files, madeByRun = [] }: Recorded,
+  program: readonly string[],
+): boolean =>
+  madeByRun.includes(place) &&
+  places
+    .filter((one) => !madeByRun.includes(one) && !program.includes(one))
+    .some(
+      (one) =>
+        listCounting(
+          files,
+          (path) => isBelow(path, one) && !isBelow(path, place) && !LOG.test(path),
+        ).length > 0,
+    )
+
 /** Returns a folder of data that was made again since its service last proved itself. A restore or a copy would have brought older files into it. */
 export const findBegunAnew = (
-  { now, provedNow = now, ...record }: Pick<DataRecord, 'now' | 'provedNow' | 'places' | 'files'>,
+  record: Recorded,
   { births, files }: DataListing,
   program: readonly string[],
-): string | undefined =>
-  record.places.find(
+): string | undefined => {
+  const { now, provedNow = now } = record
+  return record.places.find(
     (place) =>
       (births[place] ?? 0) > provedNow &&
       !program.includes(place) &&
       listCounting(record.files, (path) => isBelow(path, place) && !LOG.test(path)).length > 0 &&
+      !isScratch(place, record, program) &&
       Object.keys(files).every(
         (path) => !isBelow(path, place) || files[path]!.writtenAt > provedNow,
       ),
   )
+}
 
 /** Returns the files of a listing that are data, and so are worth comparing after a start. */
 export const pickData = (update: DataUpdate): Record<string, DataFile> => {

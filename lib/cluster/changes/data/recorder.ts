@@ -20,6 +20,8 @@ export const RENEWS_MS = hours(1)
 const MOST_VERSIONS = 3
 /** An installer may add files for this long after its last code. */
 const INSTALLS_MS = minutes(1)
+/** A unit may make its folders this long before its start counts. */
+const PREPARES_MS = seconds(30)
 
 /** `isProved`: the service has worked for some minutes since its last start. */
 export type Working = { service: ServiceState; isProved: boolean }
@@ -79,6 +81,10 @@ export const takeRecord = async (
     at,
     version,
     loadedAt,
+    madeByRun: places.filter(
+      (place) =>
+        loadedAt > 0 && seconds(listing.births[place] ?? 0) + lagMs > loadedAt - PREPARES_MS,
+    ),
     now,
     places,
     shares,
@@ -100,6 +106,12 @@ const isDue = (
   // A listing may wake a disk, while a database server keeps its own disk awake anyway.
   const restsMs = last.hasLargeDisk && !last.hasServer ? days(1) : RENEWS_MS / 2
   return at - last.at >= restsMs || (service.loadedAt ?? 0) > last.loadedAt + seconds(5)
+}
+
+const hasEmptiedPlace = (before: DataRecord, now: DataRecord): boolean => {
+  const isFilled = (place: string, { files }: DataRecord): boolean =>
+    Object.entries(files).some(([path, { bytes }]) => bytes > 0 && isBelow(path, place))
+  return before.places.some((place) => isFilled(place, before) && !isFilled(place, now))
 }
 
 /** A server that does not answer keeps its record. `now` is in ms. */
@@ -141,6 +153,8 @@ export const recordData = async (
       const record = await takeRecord(reach, one.service, known[0], { at, lagMs })
       // An update that has begun since the look may have changed the data already.
       if (!(await hasRunSince(reach, one.service, (at - (lagMs ?? 0)) / 1000))) continue
+      // The verdict on its start still needs to know what was there.
+      if (!one.isProved && known[0] && hasEmptiedPlace(known[0], record)) continue
       if (!one.isProved) record.provedNow = known[0]?.provedNow ?? known[0]?.now
       const former = known.filter(({ version }) => version !== record.version)
       all[one.service.name] = [record, ...former].slice(0, MOST_VERSIONS)

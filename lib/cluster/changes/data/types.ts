@@ -64,6 +64,8 @@ export type DataRecord = Pick<
   version: string
   /** The start of the run in which it was taken (ms). */
   loadedAt: number
+  /** These places were made since that start. Without this list, that is unknown. */
+  madeByRun?: string[]
   /** That run had not proved itself yet, so this is the `now` of the last record of a run that had. */
   provedNow?: number | undefined
 }

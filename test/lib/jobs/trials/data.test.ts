@@ -60,6 +60,22 @@ test('a folder of data that was made again is a new beginning, unless it has its
   assert.not.ok(find(10, 120) ?? find(110, 50) ?? find(0, 120) ?? find(110, 120, [place]))
 })
 
+test('a folder that each start makes is no new beginning, unless it is all that the service has', () => {
+  const [data, work] = ['/var/lib/shop', '/srv/work']
+  const list = (writtenAt) => ({
+    [`${data}/db`]: { bytes: 9, writtenAt: 50 },
+    [`${work}/queue`]: { bytes: 9, writtenAt },
+  })
+  const find = (madeByRun, program = []) =>
+    findBegunAnew(
+      { now: 100, places: [data, work], files: list(50), madeByRun },
+      { births: { [data]: 10, [work]: 110 }, files: list(120) },
+      program,
+    )
+  assert.is(find([work]), undefined)
+  assert.equal([find([]), find([data, work]), find([work], [data])], [work, work, work])
+})
+
 test('a changed line that the error names outranks the line that includes its file', () => {
   const rate = (line) =>
     suspect('/etc/shop/a.conf', 'a 1\nb 1\n', 'a 1\nb 2\n', {
