@@ -24,8 +24,9 @@ const checkup = ([depth]: string[], place: Place, world: World): Answer => {
   const { node } = place
   const { uptime } = figuresOf(place, world)
   const said = [`system ${uptime < BOOTED_S ? 'starting' : 'running'} ${uptime}`]
-  for (const { name, running, enabled, isHanging } of node.services) {
-    const state = running ? `active ${isHanging ? 'T' : 'S'} 900:${world.now()}` : 'inactive - 0:-'
+  for (const { name, running, enabled, isHanging, hasCrashed } of node.services) {
+    const off = `${hasCrashed && name === 'pvescheduler' ? 'ended' : 'inactive'} - 0:-`
+    const state = running ? `active ${isHanging ? 'T' : 'S'} 900:${world.now()}` : off
     said.push(`unit ${name} ${state} ${enabled ? 'enabled' : 'disabled'}`)
   }
   said.push(...describePmxcfs(node, world))

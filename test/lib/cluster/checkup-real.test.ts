@@ -34,6 +34,17 @@ test('a node that is well has no fault, and a frozen daemon is one', async () =>
   await sh('systemctl kill -s CONT pvescheduler')
 })
 
+test('a pvescheduler that has ended is told from one that was stopped', async () => {
+  const findEnded = async (end: string) => {
+    await sh(`${end}; while systemctl -q is-active pvescheduler; do sleep 0.1; done`)
+    const faults = await readFaults()
+    await sh('systemctl start pvescheduler')
+    return faults.map(({ cause, hasEnded }) => `${cause} ${hasEnded}`)
+  }
+  assert.equal(await findEnded('systemctl stop pvescheduler'), ['stopped undefined'])
+  assert.equal(await findEnded('systemctl kill pvescheduler'), ['stopped true'])
+})
+
 test('a daemon that fails at each start has failed, although systemd keeps trying', async () => {
   await sh(`cd /etc/systemd/system; mkdir pveproxy.service.d
 printf '[Service]\\nRestart=on-failure\\nExecStartPre=false\\n' >pveproxy.service.d/loop.conf

@@ -115,16 +115,16 @@ test('a node that was shut down and boots with a wrong host name is repaired by 
   assert.is(stage.cluster.guest(303).condition, 'running')
 })
 
-test('a pvescheduler that has ended is started without a click, unlike any other service', async () => {
-  const { stage, findSick, set } = await openWith(1, { safety: { level: 3 } })
+test('a pvescheduler that has ended is started without a click, unless somebody has stopped it', async () => {
+  const { stage, node, findSick, set } = await openWith(1, { safety: { level: 3 } })
   const listStarted = () => stage.tools.since(0).map(({ args }) => args.service)
   set('pvescheduler', false)
-  await stage.pass(minutes(15), () => listStarted().length > 0)
-  assert.ok(await stage.pass(minutes(3), () => !findSick()))
-  set('qmeventd', false)
   await stage.pass(minutes(15), findSick)
   await stage.pass(minutes(3))
-  assert.equal([listStarted(), findSick().step.button.text], [['pvescheduler'], 'Start qmeventd'])
+  assert.equal([listStarted(), findSick().step.button.text], [[], 'Start pvescheduler'])
+  node.services.find(({ name }) => name === 'pvescheduler').hasCrashed = true
+  await stage.pass(minutes(15), () => !findSick())
+  assert.equal([listStarted(), findSick()], [['pvescheduler'], undefined])
 })
 
 test('Proxmox does not work again while the guests that its boot has skipped are off', async () => {

@@ -27,6 +27,8 @@ export type ProxmoxFault = {
   line?: string | undefined
   /** Perl cannot compile the program of this unit, so another start will not help. */
   cannotLoad?: boolean | undefined
+  /** Its program has ended before systemd was asked to stop it. Only pvescheduler is asked for this. */
+  hasEnded?: boolean
 }
 
 export type Checkup = {
@@ -69,6 +71,8 @@ const judgeUnit = (output: string, unit: string, standsStill: StandsStill): Prox
     return [{ cause: 'failed', subject: unit, line: findLogLine(output, unit), cannotLoad }]
   }
   if (state === 'inactive' && enabled === 'enabled') return [{ cause: 'stopped', subject: unit }]
+  if (state === 'ended' && enabled === 'enabled')
+    return [{ cause: 'stopped', subject: unit, hasEnded: true }]
   if (state !== 'active') return []
   const hangs = standsStill(unit, beat) || process === 'T' || output.includes(`\nhangs ${unit}\n`)
   // pveproxy stays active while each of its workers dies.

@@ -77,10 +77,12 @@ echo "system $state $up"
 read_log() { of=$1; shift; journalctl -b -q --no-pager -o cat "$@" "_SYSTEMD_UNIT=$of.service"; }
 log() { read_log "$@" -n 12 | cut -c 1-300 | sed "s/^/log $1 /"; }
 ${LIST_DAMAGED}
-systemctl show -p Id,LoadState,ActiveState,UnitFileState,MainPID,Job,NRestarts pve-cluster corosync ${NODE_UNITS.join(' ')} |
-  awk -F= 'function put(  state) {
+systemctl show -p Id,LoadState,ActiveState,UnitFileState,MainPID,Job,NRestarts,ExecMainExitTimestampMonotonic,ActiveExitTimestampMonotonic pve-cluster corosync ${NODE_UNITS.join(' ')} |
+  awk -F= 'function put(  state, ended) {
       state = v["Job"] ? "changing" : v["ActiveState"]
       if (v["ActiveState"] == "activating" && v["NRestarts"] > 1) state = "failed"
+      ended = v["ExecMainExitTimestampMonotonic"] + 0
+      if (v["Id"] == "pvescheduler" && state == "inactive" && ended && ended <= v["ActiveExitTimestampMonotonic"] + 0) state = "ended"
       if (v["LoadState"] == "loaded") print v["Id"], state, v["MainPID"], v["UnitFileState"]
       split("", v)
     }

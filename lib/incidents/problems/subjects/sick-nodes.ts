@@ -196,12 +196,15 @@ const listDeadUnits = ({ proxmoxFaults = [] }: Finding): ProxmoxFault[] =>
 const lacksOnlyScheduler = ({ proxmoxFaults = [], waitingGuests = [] }: Finding): boolean =>
   waitingGuests.length === 0 &&
   proxmoxFaults.length === 1 &&
-  proxmoxFaults.every(({ subject, cause }) => subject === 'pvescheduler' && cause !== 'frozen')
+  proxmoxFaults.every(
+    ({ subject, cause, hasEnded }) =>
+      subject === 'pvescheduler' && (hasEnded || cause === 'failed'),
+  )
 
 const startProxmox: Repair = {
   name: 'start-proxmox',
   title: 'Start the services of Proxmox',
-  when: 'A service of Proxmox has stopped or is frozen. Jarvis starts pve-cluster only on a single node, and never corosync. After a boot without Proxmox, it also starts the guests that start at boot. It waits for a click, unless only pvescheduler has ended.',
+  when: 'A service of Proxmox has stopped or is frozen. Jarvis starts pve-cluster only on a single node, and never corosync. After a boot without Proxmox, it also starts the guests that start at boot. It waits for a click, unless only pvescheduler has ended by itself.',
   tools: ['service_start', 'service_restart', 'guest_start'],
   steps(problem, { snapshot }) {
     const node = nodeOf(problem)
@@ -236,7 +239,7 @@ const startProxmox: Repair = {
     if (waiting.length > 0) phrase.push(['start', nameGuests(waiting)])
     return { action: capitalised(conjugate(phrase, 'plain')), phrase }
   },
-  // An admin stops the other services to work on what they hold.
+  // An admin stops these services to work on what they hold.
   does: (problem) => (lacksOnlyScheduler(problem) ? 'routine' : 'choice'),
   overWithinMs: minutes(2),
   onRealNode: 'yes',
