@@ -80,7 +80,7 @@ const fits = (one: StateDifference, comparison: Comparison, clues: StateClues): 
   }
 }
 
-/** A tunnel is a new link with new routes. Its unit is named after it, or is the only new one. */
+/** A tunnel is a new link with new routes. A new unit that is named after it has made it. */
 const findUnitBehind = (
   routes: readonly StateDifference[],
   { state }: Comparison,
@@ -91,9 +91,7 @@ const findUnitBehind = (
     .find((name) => routes.some(({ isNew, text }) => isNew && `${text} `.includes(` dev ${name} `)))
   if (!link || state.some(({ isNew, text }) => !isNew && text.endsWith(` ${link}`)))
     return undefined
-  const units = added.filter(({ kind }) => kind === 'unit')
-  const named = units.find(({ text }) => text.split(/[-@.]/).includes(link))
-  return named ?? (units.length === 1 && !DOCKER_LINK.test(link) ? units[0] : undefined)
+  return added.find(({ kind, text }) => kind === 'unit' && text.split(/[-@.]/).includes(link))
 }
 
 /** The earlier kinds explain the later ones: a link that is down has lost its routes too. */

@@ -121,8 +121,7 @@ test('a new unit is named only together with the tunnel that has taken a route',
   ]
   const [noise, tunnel] = ['quince.service', 'wg-quick@wg0.service'].map((one) => ['unit', one])
   assert.equal(select(route, address, noise, tunnel), [tunnel[1], route[1]])
-  assert.equal(select(route, address, ['unit', 'vpn.service']), ['vpn.service', route[1]])
-  assert.equal(select(route, address, noise, ['unit', 'vpn.service']), [route[1]])
+  assert.equal(select(route, address, noise), [route[1]])
   assert.equal(select(['route', '10.88.0.0/17 via 10.88.0.9 dev eth0'], noise).length, 1)
   assert.equal(select(address, tunnel), [])
 })
