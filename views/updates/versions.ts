@@ -43,7 +43,7 @@ const nameMachine = ({ guest, name }: GuestVersions): string =>
 type Rights = { mayAct: boolean; mayDecide: boolean }
 
 const PURPOSE =
-  'An update usually deletes the former version. Jarvis can keep a copy of each version that works in its guest, so that you can go back to it without losing data. It also notes the files of each guest, so that it can put back what goes missing. It gives the copies up before a disk gets full.'
+  'An update usually deletes the former version. Jarvis can keep a copy of each version that works in its guest, so that you can go back to it without losing data. It also notes the files of each guest, so that it can put back what goes missing. These copies stay in the guest, and may hold the keys of its certificates and the passwords of Home Assistant’s add-ons. It gives the copies up before a disk gets full.'
 const NONE = 'Jarvis has not seen a version at work yet. That needs SSH and a running guest.'
 
 const STATES: Record<VersionRow['state'], string> = {

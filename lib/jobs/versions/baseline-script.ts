@@ -35,11 +35,11 @@ const LIST_LOADED = String.raw`list_loaded() {
     }' | sort -u
 }`
 
-/** Of the files that not every user may read, only those among `$needed` are copied. */
+/** Of the files that not every user may read, only the keys among `$needed` are copied. Each counts as one block. */
 const COPY_ETC = `copy_etc() {
   {
     gzip -dc files.gz | needed=$needed awk -F "$tab" 'BEGIN { split(ENVIRON["needed"], paths, "\\n"); for (i in paths) wanted[paths[i]] }
-      $1 in wanted && $2 == "f" && $5 < 2 ^ 18 { print int($5 / 1024) + 1, $1 }'
+      $1 in wanted && $2 == "f" && $5 < 2 ^ 18 { print $1 }' | xargs -rd '\\n' grep -l 'PRIVATE KEY' | sed 's/^/4 /'
     find /etc -xdev ! -perm -004 -prune -o -name '*[[:cntrl:]]*' -prune -o -type f -size -256k -printf '%k %p\\n'
   } | sed 's, /, ,' | awk '!seen[substr($0, length($1) + 1)]++' |
     awk '(sum += $1) < ${MOST_COPIED_KIB}' | cut -d ' ' -f 2- |
@@ -48,7 +48,7 @@ const COPY_ETC = `copy_etc() {
 }`
 
 /**
- * Takes `take`, the private files that services need with line breaks between them, and the last proved start of each
+ * Takes `take`, the files that services need with line breaks between them, and the last proved start of each
  * service, in seconds. The first baseline after such a start stays, because a later one may hold damage that shows
  * only at the next start. `drop` deletes all baselines.
  */

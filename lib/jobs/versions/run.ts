@@ -70,9 +70,10 @@ const renewBaseline = async (
 ): Promise<void> => {
   const [{ versions, surveyOf }, key, at] = [site.changes, machineKey(guest), site.clock.now()]
   const { services = [], lagMs, files = {} } = surveyOf(key) ?? {}
+  const { copies } = site.changes
   // No copy of a key leaves its machine, so only the baseline can bring a deleted one back.
-  const needed = Object.entries(files)
-    .filter(([, { type, id }]) => type === 'file' && !(id && site.changes.copies.has(id)))
+  const needed = Object.entries(copies.isOn() ? files : {})
+    .filter(([, { type, id }]) => type === 'file' && !(id && copies.has(id)))
     .map(([path]) => path)
     .filter((path) => path.startsWith('/etc/'))
     .slice(0, MOST_NEEDED)

@@ -130,14 +130,16 @@ const MERGE_ACCOUNTS = `merge_accounts() {
 
 /**
  * A file whose content is still right has only been touched or upgraded. Those that have shrunk are read first.
- * A private file counts only if it has lost its end, because a renewed key must not come back.
+ * A file with a key counts only if it is cut within a block, because a renewed or revoked key must not come back.
  */
 const DROP_SOUND = String.raw`drop_sound() {
   awk -F "$tab" '$1 == "changed" && $13 == "package" { print $11 < $7 ? 0 : 1, $16 "  " $3 }' sourced | sort | cut -c 3- >sums
   awk -F "$tab" '$1 == "changed" && $13 == "copy" { print "copy" $3 }' sourced | xargs -rd '\n' md5sum | sed 's,  copy,  ,' | cat - sums |
     $limit stdbuf -oL md5sum -c --quiet | sed -n 's/: FAILED$//p' >unlike
-  awk -F "$tab" '$1 == "changed" && $13 == "copy" && $5 !~ /[4-7]$/ { print $11, $3 }' sourced |
-    while read -r size path; do cmp -sn "$size" "copy$path" "$path" || printf '%s\n' "$path"; done >renewed
+  awk -F "$tab" '$1 == "changed" && $13 == "copy" { print $11, $3 }' sourced | while read -r size path; do
+    grep -q 'PRIVATE KEY' "copy$path" || continue
+    cmp -sn "$size" "copy$path" "$path" && ! tail -n 1 "$path" | grep -q '^-----END .*-----' || printf '%s\n' "$path"
+  done >renewed
   awk -F "$tab" 'FILENAME == "unlike" { unlike[$0]; next } FILENAME == "renewed" { delete unlike[$0]; next }
     $1 != "changed" || $13 !~ /package|copy/ || $3 in unlike' unlike renewed sourced
 }`

@@ -167,13 +167,17 @@ test('a link does not come back without its file', () => {
 })
 
 test('a key that a service needs returns with its link, unless it has been renewed', async () => {
-  sh('mkdir /etc/live; ln -s ../private/key /etc/live/key; chmod 600 /etc/private/key')
-  sh(`rm -r ${BASELINES_IN}`)
-  needed = '/etc/private/key\n/etc/gone'
+  sh('mkdir /etc/live; ln -s ../private/key /etc/live/key; chmod 644 /etc/private/key')
+  sh(
+    `printf -- '-----%s PRIVATE KEY-----\\n' BEGIN END BEGIN END >/etc/private/key; rm -r ${BASELINES_IN}`,
+  )
+  needed = '/etc/private/key\n/etc/secret\n/etc/gone'
   take(50)
   assert.is(sh(`find ${BASELINES_IN} -perm /077`), '')
   assert.is(sh(`gzip -dc ${BASELINES_IN}/*/etc.tar.gz | grep -ac 'key Quince7Jam'`), '0\n')
   const sound = describeDisk()
+  sh('sed -i 3,4d /etc/private/key')
+  assert.equal(listGroups(), [])
   sh('truncate -s 4 /etc/private/key')
   assert.equal(listGroups(), ['changed /etc/private/key 1'])
   sh('echo new >/etc/private/key')
