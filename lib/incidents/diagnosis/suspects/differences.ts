@@ -118,8 +118,14 @@ const groupRelated = (related: readonly FileDifference[], inquiry: DifferenceInq
   return groups.map(({ all, naming }) => toChange(all, naming, true))
 }
 
-const covers = ({ path, movedTo = path }: FileDifference, { kind, subject }: OpenChange): boolean =>
-  kind === 'files' && (isBelow(subject, path) || isBelow(subject, movedTo))
+/** An edit of a file says nothing about the permissions of the folders above it. */
+const covers = (
+  { path, movedTo = path, how }: FileDifference,
+  { kind, subject, how: recorded }: OpenChange,
+): boolean =>
+  kind === 'files' &&
+  (isBelow(subject, path) || isBelow(subject, movedTo)) &&
+  (how !== 'closed' || recorded === 'permissions' || subject === path)
 
 /** The record knows each save of a file, so it has the better way back, unless it lacks the content or sees only a part of a folder. */
 const givesWay = (recorded: OpenChange, one: FileDifference): boolean =>
@@ -127,11 +133,30 @@ const givesWay = (recorded: OpenChange, one: FileDifference): boolean =>
   one.lacking === 0 &&
   (one.how === 'moved' || (one.how === 'deleted' && one.count > 1) || !recorded.canRevert)
 
+/** The record takes a program whose folder was moved for a removed version. */
+const findMovedProgram = (
+  recorded: readonly OpenChange[],
+  { differences, changes, flaw }: DifferenceInquiry,
+): FileDifference | undefined => {
+  const removal = recorded.find(({ kind, before, after }) => kind === 'version' && before && !after)
+  if (!removal || flaw?.kind !== 'missing-program') return undefined
+  const places = changes.flatMap((one) =>
+    one.kind === 'version' && removal.changes.includes(one.id) ? (one.items[0]?.places ?? []) : [],
+  )
+  return differences.find(
+    ({ how, lacking, path }) =>
+      how === 'moved' && lacking === 0 && places.some((place) => isBelow(place, path)),
+  )
+}
+
 /** `recorded` are the open changes of the same service. */
 export const joinDifferences = (
   recorded: readonly OpenChange[],
   inquiry: DifferenceInquiry,
 ): OpenChange[] => {
+  const moved = findMovedProgram(recorded, inquiry)
+  if (moved)
+    return [toChange([moved], 3, true), ...recorded.filter(({ kind }) => kind !== 'version')]
   const updates = recorded.filter(({ kind, isOwn }) => kind !== 'files' && isOwn)
   const isOfUpdate = (one: FileDifference): boolean =>
     (!one.package || one.how === 'closed') &&

@@ -94,6 +94,29 @@ test('data that an update has moved is not moved back', () => {
   assert.equal(join([moved], { failsInside: true }, [update]), ['image shop 0 own'])
 })
 
+test('an innocent edit does not hide that a folder above its file was closed', () => {
+  const edit = { kind: 'files', subject: '/etc/hosts', how: 'edited', naming: 0, canRevert: true }
+  const flaw = { kind: 'denied', subject: '/etc/shop/shop.conf' }
+  assert.equal(join([differ('closed', '/etc')], { flaw }, [edit]), [
+    'files /etc/hosts 0 other',
+    'difference /etc 3 own',
+  ])
+})
+
+test('a program whose folder was moved is no removed version', () => {
+  const removal = { kind: 'version', subject: 'shop', before: '4', changes: [2], naming: 0 }
+  const recorded = [{ ...removal, isOwn: true, at: NOW, earliest: NOW }]
+  const changes = [{ id: 2, kind: 'version', items: [{ places: ['/opt/shop'] }] }]
+  const find = (path) =>
+    join(
+      [differ('moved', path, { movedTo: `${path}.old` })],
+      { changes, flaw: { kind: 'missing-program' } },
+      recorded,
+    )
+  assert.equal(find('/opt/shop'), ['difference /opt/shop 3 own'])
+  assert.equal(find('/var/lib/shop'), ['version shop 0 own'])
+})
+
 test('a link to another revision and a new host name are suspects of a service that fails', () => {
   const link = differ('changed', '/snap/shop/current', { isLink: true })
   const name = differ('changed', '/etc/hostname')
