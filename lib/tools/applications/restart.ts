@@ -51,7 +51,7 @@ const isStopped = async (
 export const applicationRestart = defineActionTool({
   name: 'application_restart',
   title: 'Restart an application',
-  description: 'Restarts an app, or its Docker.',
+  description: 'Restarts an app or its Docker, and checks it.',
   topic: 'guests',
   proof: 'the job runs; it judges the application and its neighbours afterwards',
   rules: {

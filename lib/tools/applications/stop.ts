@@ -32,7 +32,7 @@ echo end`,
 export const applicationStop = defineActionTool({
   name: 'application_stop',
   title: 'Stop an application',
-  description: 'Stops an app until its restart.',
+  description: 'Stops an app; application_restart starts it.',
   topic: 'guests',
   proof: 'none of its units and containers runs',
   idempotent: true,

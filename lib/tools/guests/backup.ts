@@ -39,7 +39,7 @@ export const guestBackup = defineActionTool({
   name: 'guest_backup',
   title: 'Back up a guest',
   description:
-    'Backs up a guest without a shutdown, which can take long. Keeps older backups. By default, it goes to another disk than that of the guest or the node, and preferably to the storage of its backup job.',
+    'Backs up a guest without a shutdown, which can take long. Keeps older backups. By default, it avoids the disks of guest and node, and prefers the storage of its backup job.',
   topic: 'guests',
   proof: 'the storage lists a new backup of the guest',
   rules: {
