@@ -306,7 +306,7 @@ test('a later baseline does not hide damage from a service that has not started 
 
 test('a folder with too many files is left out, and the rest is still compared', () => {
   sh('mkdir -p /srv/photos/all; cd /srv/photos/all; seq 300 | xargs touch')
-  sh(TAKE_BASELINE.replaceAll(`${MOST_ENTRIES}`, '200'), 'take')
+  sh(TAKE_BASELINE.replaceAll(`${MOST_ENTRIES}`, '200'), 'take', '')
   sh('rm /srv/photos/all/7 /opt/shop/shop')
   assert.is(sh(`cat ${BASELINES_IN}/*/large`), '/srv/photos/all\n')
   assert.equal(listGroups(), ['deleted /opt/shop/shop 1'])
