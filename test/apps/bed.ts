@@ -56,7 +56,8 @@ const work = async ({ job, guests, hosts }: Plan): Promise<Result> => {
         `Enter ${container.guest.address} with: test/apps/enter.sh ${process.env.BED} ${container.guest.name}`,
       )
   }
-  if (job.is === 'play') serveMirror(report)
+  // Jarvis gives a model no standing permission in a guest that was seen to connect to another machine.
+  if (job.is === 'play' && !job.fault.model && !job.answers) serveMirror(report)
   const onStarted = () => void report({ is: 'started' })
   if (job.is === 'play')
     return playFault({
