@@ -9,7 +9,7 @@ import { BED, type Container, createContainer } from './container.ts'
 import { surveyFiles } from './damage/survey.ts'
 import { playDry, tryDamage } from './dry-run.ts'
 import { REAL_NODE } from './guest-files.ts'
-import { serveMirror } from './mirror.ts'
+import { formatMirrorHost, serveMirror } from './mirror.ts'
 import { type Plan, type Report, type Result, toResult } from './plan.ts'
 import { playFault } from './play.ts'
 import { openTrace } from './trace.ts'
@@ -41,7 +41,7 @@ const setUp = async (containers: Container[], saveTo: string): Promise<void> => 
 }
 
 const work = async ({ job, guests, hosts }: Plan): Promise<Result> => {
-  writeFileSync(join(BED, 'hosts'), hosts)
+  writeFileSync(join(BED, 'hosts'), hosts + formatMirrorHost())
   const containers = guests
     .filter(({ name }) => name !== REAL_NODE)
     .map((guest, index) => createContainer(FIRST_VMID + index, guest))

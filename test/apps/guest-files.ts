@@ -2,7 +2,6 @@
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { MIRROR } from './mirror.ts'
 
 export type GuestFile = {
   name: string
@@ -74,7 +73,6 @@ export const formatHosts = (all: GuestFile[]): string =>
   [
     '127.0.0.1 localhost',
     '::1 ip6-localhost',
-    `${MIRROR.address} ${MIRROR.name}`,
     ...all.map(({ address, name }) => `${address} ${name}`),
     '',
   ].join('\n')

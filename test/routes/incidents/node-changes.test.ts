@@ -228,6 +228,7 @@ for (const [name, ago, isNamed, isOffered] of [
       upgrades: [{ name, from: '0.9', to: '1.0', at: stage.clock.now() }],
     }
     await look()
+    // The clock jumps, so that the upgrade is that old when the test goes on.
     await stage.skip(ago)
     await stage.pass(minutes(1))
     storage.unpluggedAt = stage.world.now()

@@ -44,6 +44,7 @@ test('the first relapse names the last change, and its revert comes before the r
 test('a change that has worked for hours is no suspect of relapses', async () => {
   const { stage, hangLater } = await openEdited()
   await stage.pass(minutes(6))
+  // The clock jumps, because only the age of the change matters here.
   await stage.skip(hours(2))
   await hangLater()
   assert.not.match(await hangLater(), CONFIG)
