@@ -51,7 +51,7 @@ const openEdited = async () => {
   writeFile(guest, CONFIG, edited, stage.clock.now())
   restartUnit(unit(), stage.clock.now())
   await stage.pass(minutes(12))
-  // The clock jumps, because the owner notices the fault only hours after the edit.
+  // The clock jumps, because the owner sees the fault only hours after the edit.
   await stage.skip(hours(5))
   await stage.pass(minutes(1))
   return { ...scene, text, former, edited }
