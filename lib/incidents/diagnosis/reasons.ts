@@ -78,6 +78,8 @@ type Meaning = {
   isPassing?: true
   /** It is seen to fail inside its guest, so a reboot may help, and after that a way back. */
   isBroken?: true
+  /** Its service seems to work, at least for a while, so a start that succeeds does not show that the fault is gone. */
+  seemsToWork?: true
   /** No lost node or storage that is still to be reported could explain it better. */
   isCertain?: true | undefined
 }
@@ -194,6 +196,7 @@ const meanings = {
     past: '{it} crashed after each start',
     advice: 'Read its log and remove the cause. A restart helps only after that.',
     isBroken: true,
+    seemsToWork: true,
     step: RESTART_ANYWAY,
   },
   'keeps-crashing': {
@@ -721,6 +724,7 @@ const meanings = {
     says: '{service} keeps failing for a short time',
     past: '{it} kept failing for a short time',
     advice: READ_LOG,
+    seemsToWork: true,
     step: RESTART_WHEN_STALLED,
   },
   'reported-broken': {
@@ -729,6 +733,7 @@ const meanings = {
     says: 'Jarvis sees no failure, but {detail} says that it is broken',
     past: '{it} was reported as broken',
     advice: READ_LOG,
+    seemsToWork: true,
     step: RESTART_ON_CLICK,
   },
   // Only a service without a check has the next four reasons.

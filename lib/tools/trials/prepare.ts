@@ -8,6 +8,7 @@ import { isLostFolder } from '../../cluster/changes/services/compare.ts'
 import type { Change, FaultyFile } from '../../cluster/changes/types.ts'
 import type { ServiceOwner } from '../../cluster/inside/types.ts'
 import { describePlace, machineKey } from '../../cluster/machine.ts'
+import { meaningOf } from '../../incidents/diagnosis/reasons.ts'
 import { listSuspects, type Outage, type Suspect } from '../../incidents/diagnosis/record.ts'
 import { fingerprintOf, seeGuest } from '../../jobs/steps/guest-mark.ts'
 import { planStarts } from '../../jobs/trials/expected.ts'
@@ -88,10 +89,10 @@ const planParts = async (request: TrialRequest): Promise<PlannedTrialPart[]> => 
 const isReverted = (suspect: Suspect, changes: readonly Change[]): boolean =>
   changes.some(({ id }) => suspect.changes.includes(id) || suspect.smallest?.changes.includes(id))
 
-/** A mistake in a file stays, and a service in a crash loop seems to work between its crashes. So does one that is only reported as broken. */
-const mayEndByItself = ({ diagnoses: [first] }: Outage, isNamed: boolean): boolean =>
-  first?.reason !== 'crash-loop' &&
-  first?.reason !== 'reported-broken' &&
+/** A mistake in a file stays, and a service that relapses has worked after each start so far. */
+const mayEndByItself = ({ diagnoses: [first], suspects = [] }: Outage, isNamed: boolean): boolean =>
+  !(first && meaningOf(first.reason).seemsToWork) &&
+  !suspects.some(({ evidence }) => evidence === 'relapse') &&
   !(isNamed && first?.flaw?.kind === 'bad-config')
 
 /** Lists the outages that blame one of the changes, or the service. */

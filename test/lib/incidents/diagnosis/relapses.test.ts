@@ -5,6 +5,7 @@ import { restartUnit } from '../../../../lab/world/insides.ts'
 import { hours, minutes } from '../../../../lib/base/clock.ts'
 import { CONFIG } from '../../../support/away-stage.ts'
 import { openChecked } from '../../../support/checked-stage.ts'
+import { approveIn } from '../../../support/people-on-stage.ts'
 import { stageSuite } from '../../../support/stage.ts'
 
 const { test, open } = stageSuite('relapses after a change', { hasFiles: true })
@@ -39,6 +40,18 @@ test('the first relapse names the last change, and its revert comes before the r
   assert.is(step().button.text, 'Revert the edit of configuration.yaml')
   assert.is(outages()[0].outage.suspects[0].isCause, false)
   assert.not.match(last, 'Unless you answer')
+})
+
+test('the revert is made although one more start would work for a while', async () => {
+  const { stage, alice, unit, step, until, hangLater } = await openEdited()
+  for (const _ of [1, 2, 3]) await hangLater()
+  await alice.post(step().button.path)
+  await until(() => stage.safety.approvals.waiting().length > 0)
+  // Its watchdog has restarted it while the request waited.
+  unit().conduct = undefined
+  await approveIn(stage, alice, stage.safety.approvals.waiting()[0].id)
+  await until(() => stage.jobs.open().length === 0)
+  assert.not.match(stage.world.guest(303).data.files[CONFIG].text, '45')
 })
 
 test('a change that has worked for hours is no suspect of relapses', async () => {
