@@ -340,10 +340,14 @@ export const createWatch = (options: Options) => {
       onChange(before, state)
       if (!isOn) void runNow()
     },
-    /** Somebody has acted on its guest: what follows is no flapping, but one more outage shows that it has not helped. */
+    /** Somebody has acted on its guest, so what follows is no flapping. */
     expectChange(): void {
-      flaps = flaps.slice(1 - FLAPS.count)
       sinceActionMs = stopwatch(clock, clock.now())
+    },
+    /** Its service was repaired. One more outage shows that this has not helped. */
+    endFlapping(): void {
+      flaps = flaps.slice(1 - FLAPS.count)
+      if (state.isFlapping) void runNow()
     },
     excuseOutage(): void {
       isOutageExcused = status === 'down'

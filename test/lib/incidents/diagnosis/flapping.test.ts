@@ -47,6 +47,38 @@ test('three outages of 70 seconds are one incident, which suspects the last chan
   assert.equal([subjects()[1], actions()], ['Resolved: home is back', []])
 })
 
+test('the revert is made although the service works between its outages', async () => {
+  const { stage, alice, unit, restart, step, until } = await openHome()
+  const guest = stage.world.guest(303)
+  const former = guest.data.files[CONFIG].text
+  writeFile(guest, CONFIG, former.replace('30', '45'), stage.clock.now())
+  restartUnit(unit(), stage.clock.now())
+  for (const _ of [1, 2, 3]) await restart({ hasCrashed: true })
+  await alice.post(step().button.path)
+  await until(() => stage.safety.approvals.waiting().length > 0)
+  await approveIn(stage, alice, stage.safety.approvals.waiting()[0].id)
+  await until(() => stage.jobs.open().length === 0)
+  assert.is(guest.data.files[CONFIG].text, former)
+  assert.is(stage.jobs.latestOn('runbook')[0].state, 'done')
+})
+
+test('an action that cannot have helped resolves nothing', async () => {
+  const { stage, restart, subjects } = await openHome()
+  for (const _ of [1, 2, 3]) await restart({ hasCrashed: true })
+  const actions = [
+    { tool: 'guest_snapshot', state: 'done' },
+    { tool: 'guest_unit_restart', state: 'done', service: 'cron.service' },
+    { tool: 'guest_reboot', state: 'failed' },
+    { tool: 'change_revert', state: 'done', job: 99 },
+  ]
+  for (const [id, action] of actions.entries()) {
+    const facts = { id: 100 + id, target: 'guest/303', label: '', by: 'alice', text: '', tookS: 1 }
+    stage.bus.emit('action.finished', { ...facts, ...action })
+    await stage.pass(minutes(3))
+    assert.equal(subjects(), ['home is flapping between up and down'], action.tool)
+  }
+})
+
 test('restarts on request do not count', async () => {
   const { restart, subjects } = await openHome()
   for (const _ of [1, 2, 3]) await restart({ hasCrashed: false })
