@@ -116,9 +116,11 @@ export const findPermitted = (
   if (!isOutage(problem) || !isOfInterest(options, problem) || incidents.repairsMuted(problem))
     return undefined
   // A script would undo the work of the person who has stopped, disabled or changed the service on purpose.
-  const { restraint } = problem.outage ?? {}
+  const { restraint, flapsSince } = problem.outage ?? {}
   if (findFault(problem)?.cause === 'stopped' || restraint === 'disabled') return undefined
   if (listSuspects(problem)[0]?.effect === 'runs-cleanly') return undefined
+  // A service that flaps passes its checks anyway, so any script would count as its cure.
+  if (flapsSince !== undefined) return undefined
   const service = findFailedService(options.sites, problem)
   if (!service || !hasPermission(options, service.site, service.vmid)) return undefined
   const guest = guestKey(service.site, service.vmid)

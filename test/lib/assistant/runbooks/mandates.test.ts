@@ -184,6 +184,22 @@ test('it waits while somebody is at work, and a withdrawn permission is not used
   await t.until(() => t.outages().length === 0)
 })
 
+test('no script runs unasked for a service that works between short outages', async () => {
+  const t = await openPermitted(
+    Array(4).fill((asked) => (hasMandate(asked) ? runs(CURE) : reports())),
+  )
+  const { stage, unit } = t
+  for (const _ of [1, 2, 3]) {
+    await stage.pass(minutes(2))
+    unit().conduct = { answers: 'closed' }
+    await t.until(() => stage.checks.list()[0].status === 'down')
+    unit().conduct = undefined
+  }
+  await stage.pass(minutes(6))
+  assert.equal(t.scripts(), [])
+  assert.match(t.outages()[0].says, 'flapping')
+})
+
 test('the money, a lost API and lost data each end the work', async () => {
   const costly = { ...LOOK, usage: { in: 60_000, out: 100 } }
   const cases = [
