@@ -2,7 +2,7 @@
 
 import { asWork, type Job } from '../../base/job.ts'
 import { isMachineKey } from '../../cluster/state/machines.ts'
-import type { WithOutage } from '../../incidents/diagnosis/record.ts'
+import { isReported, type WithOutage } from '../../incidents/diagnosis/record.ts'
 import { findFault, isNewFault, isOfOtherService } from '../../incidents/diagnosis/same-fault.ts'
 import {
   type AttemptResult,
@@ -85,6 +85,9 @@ export const createAttempts = ({ jobs, tools }: Options) => {
     ): RepairAttempt[] =>
       listJobs(problem.id, problem.object).flatMap((job) => {
         const input = inputOf(job)
+        // A step that was declined for a service that ran says nothing about its failure.
+        const isOfReport = input.fault?.reason === 'reported-broken' && !isReported(problem)
+        if (isOfReport && judge(job) === 'declined') return []
         const isOfSamePart =
           input.incident === incident?.id && !isOfOtherService(input.fault, findFault(problem))
         const judged = input.problem === problem.id || isOfSamePart ? judge(job) : undefined

@@ -152,6 +152,17 @@ test('it survives a restart of Jarvis, and a real failure joins it without resol
   assert.match(step().text, 'Does it work now?')
 })
 
+test('a step that was declined for a report does not keep a frozen service from its restart', async () => {
+  const { stage, alice, unit, until, press, step, actions } = await openEdited()
+  await press('It is broken')
+  await alice.post(step().button.path)
+  await until(() => stage.safety.approvals.waiting().length > 0)
+  await alice.post(paths.approvalDeny(stage.safety.approvals.waiting()[0].id))
+  await until(() => stage.jobs.open().length === 0)
+  unit().conduct = { answers: 'silent', isFrozen: true }
+  await until(() => actions().includes('guest_unit_restart'), minutes(10))
+})
+
 test('the chat and curl report it too, but a viewer does not', async () => {
   const { stage, alice, id, incident, until, listButtons } = await openApp(/^Immich$/, [])
   const ask = async (text, caller = desk) => {
