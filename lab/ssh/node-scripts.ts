@@ -3,6 +3,7 @@
 import { messageOf } from '../../lib/base/errors.ts'
 import { callAsRoot } from '../proxmox/as-root.ts'
 import type { Verb } from '../proxmox/routing.ts'
+import { setAilment } from '../world/ailments.ts'
 import { systemOf } from '../world/insides.ts'
 import { type Answer, failure, inGuest, lines, type Place } from '../world/place.ts'
 import type { World } from '../world/world.ts'
@@ -50,6 +51,10 @@ const scripts: Record<string, Script> = {
   pvesh,
   'close-ports': closePorts,
   'find-stray': (_, { node }) => lines(node.share?.isUnmounted ? 'stray' : 'empty'),
+  'plug-port': (_, { node }) => {
+    setAilment(node, 'ports-loose', false)
+    return {}
+  },
   'move-stray': () => ({}),
   'ha-maintenance': haMaintenance,
   ceph: cephCommand,

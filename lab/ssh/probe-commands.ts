@@ -121,6 +121,13 @@ const machines: Answer = (node, world) => {
   ].join('\n')
 }
 
+const loosePorts: Answer = (node, world) =>
+  world
+    .guestsOn(node.name)
+    .filter((guest) => isRunning(guest) && hasAilment(node, 'ports-loose'))
+    .map(({ kind, vmid }) => `loose ${kind === 'lxc' ? 'veth' : 'tap'}${vmid}i0 vmbr0\n`)
+    .join('')
+
 const uploaded: Answer = (node) => {
   if (hasAilment(node, 'key-unreadable')) return 'broken\nsilent\n'
   return ownCertificate(node)
@@ -210,6 +217,7 @@ const poolSpace = (pool: string, node: Node, world: World): string =>
 
 const answers: [part: string, answer: Answer][] = [
   ['# jarvis boot-checks', bootChecks],
+  ['# jarvis loose-ports', loosePorts],
   ['systemctl list-units --state=failed', failedUnits],
   ['/proc/self/mountinfo /etc/fstab', fstab],
   ['journalctl --disk-usage', journal],

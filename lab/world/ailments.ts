@@ -27,6 +27,7 @@ export const ailments = {
   'share-silent': 'mounts an NFS share of its own that does not answer',
   'nfs-stuck': 'has an NFS server that is stuck',
   'docker-blocks': 'runs Docker, which blocks bridged guests',
+  'ports-loose': 'has restarted its network, which has taken its guests off their bridge',
   'usb-hidden': 'does not recognise a USB disk',
   'samba-open': 'has a Samba share for everybody, and errors in its log',
   'machine-stray': 'runs a virtual machine without a configuration',
@@ -45,6 +46,7 @@ export const endedByBoot: readonly Ailment[] = [
   'clock-wrong',
   'card-stuck',
   'nfs-stuck',
+  'ports-loose',
   'usb-hidden',
 ]
 

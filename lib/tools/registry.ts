@@ -32,6 +32,7 @@ import { composeUp } from './containers/compose-up.ts'
 import { dockerList } from './containers/list.ts'
 import { dockerLogs } from './containers/logs.ts'
 import { dockerRestart, dockerStart, dockerStop } from './containers/power.ts'
+import { bridgeAttach } from './cures/bridge-attach.ts'
 import { certificateRenew, certificateRestore } from './cures/certificates.ts'
 import { crashEvidenceSet } from './cures/crash-evidence.ts'
 import { shareRelease, usbReset } from './cures/devices.ts'
@@ -301,6 +302,7 @@ export const tools: readonly Tool[] = [
   certificateRestore,
   offloadOff,
   linkReset,
+  bridgeAttach,
   bridgeAllow,
   usbReset,
   shareRelease,

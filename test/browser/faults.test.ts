@@ -96,11 +96,12 @@ const AILMENTS: Partial<Record<string, Fix>> = {
   'key-unreadable': 'button',
   'share-silent': 'button',
   'docker-blocks': 'button',
+  'ports-loose': 'button',
   'usb-hidden': 'button',
   'ssh-passwords': 'button',
   'no-evidence': 'button',
 }
-const NEED_GUESTS = ['pool-untrimmed', 'metadata-full', 'replication-fails']
+const NEED_GUESTS = ['ports-loose', 'pool-untrimmed', 'metadata-full', 'replication-fails']
 const OF_NODES: Fault[] = Object.keys(ailments).map((name) => [
   'node-ails',
   `${NEED_GUESTS.includes(name) ? 'pve' : 'agent'}/${name}`,

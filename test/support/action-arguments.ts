@@ -89,6 +89,7 @@ export const ARGS: Record<string, Record<string, unknown>> = {
   certificate_restore: { node: 'agent1' },
   offload_off: { node: 'agent1', card: 'eno1' },
   link_reset: { node: 'agent1', card: 'eno1' },
+  bridge_attach: { node: 'agent1' },
   bridge_allow: { node: 'agent1' },
   usb_reset: { node: 'agent1', port: '2-1' },
   share_release: { node: 'agent1', path: '/mnt/share' },

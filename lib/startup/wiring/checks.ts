@@ -93,7 +93,7 @@ export const openChecks = (needs: ForChecks, onStop: OnStop): Checks => {
     // A refusal has come over the bridge. Reading that costs the node seconds, for which a repair would wait.
     if (last?.code === 'refused') return
     if (last?.code === 'timeout') void site.cluster.readNow('zfsPools', node)
-    for (const topic of ['dockerBlocksGuests', 'bridgePorts'])
+    for (const topic of ['loosePorts', 'dockerBlocksGuests', 'bridgePorts'])
       void site.cluster.readNow(topic, node)
   }
   const judgeLocked = createLockedRedis(clock, (check) => locateRedis(needs, check))

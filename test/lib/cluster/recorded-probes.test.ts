@@ -57,6 +57,14 @@ const cases: Record<keyof typeof commands, Record<string, unknown>> = {
     'nfs/server-gone': { shares: [{ state: 'hangs', ...share }], readOnly: [] },
   },
   dockerBlocksGuests: { 'iptables/docker-blocks': true, 'iptables/bridge-allowed': false },
+  loosePorts: {
+    'ip/ports-attached': [],
+    'ip/ports-loose': [
+      { port: 'tap103i0', vmid: 103, bridge: 'vmbr0', state: 'loose' },
+      { port: 'veth101i0', vmid: 101, bridge: 'vmbr0', state: 'loose' },
+      { port: 'veth102i0', vmid: 102, bridge: 'vmbr0', state: 'loose' },
+    ],
+  },
   strayMachines: { 'ps/known-machine': [], 'ps/stray-machine': [201] },
   usbDisks: {
     'usb/disk': [{ port: '2-1', isHidden: false }],

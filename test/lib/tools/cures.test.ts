@@ -28,6 +28,7 @@ const onNode: [ailment: Ailment, tool: string, args: Record<string, unknown>][] 
   ['replication-fails', 'replication_run', { job: '303-0' }],
   ['card-hangs', 'offload_off', { card: 'eno1' }],
   ['docker-blocks', 'bridge_allow', {}],
+  ['ports-loose', 'bridge_attach', {}],
   ['usb-hidden', 'usb_reset', { port: '2-1' }],
   ['share-silent', 'share_release', { path: '/mnt/share' }],
 ]

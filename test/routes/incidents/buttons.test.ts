@@ -692,6 +692,7 @@ const groups: Record<string, Case[]> = {
       persist: 'bridge_persist',
     }),
     runs('disk.hidden', ails('usb-hidden'), 'reset-usb', ['usb_reset']),
+    runs('bridge.loose-ports', ails('ports-loose'), 'attach-guests', ['bridge_attach']),
     runs('share.silent', ails('share-silent'), 'release-share', ['share_release']),
     runs('mount.failed', all(fault('mount-failed', '303'), pause(seconds(45))), 'mount-again', [
       'mount_start',

@@ -293,7 +293,13 @@ test('the bridges of a node are read for a silent service, but not for one that 
   topics.length = 0
   insideOf(stage.world.guest(303)).firewall = 'outside'
   await until(() => outages().length > 0)
-  assert.equal(topics, ['failedUnits', 'zfsPools', 'dockerBlocksGuests', 'bridgePorts'])
+  assert.equal(topics, [
+    'failedUnits',
+    'zfsPools',
+    'loosePorts',
+    'dockerBlocksGuests',
+    'bridgePorts',
+  ])
 })
 
 test('a service that crashes again gets its button again, beside the incident of a wrong check', async () => {

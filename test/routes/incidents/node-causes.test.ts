@@ -159,4 +159,19 @@ test("the repair of Docker's firewall is not resolved while a guest stays cut of
   assert.equal(listCritical(), [])
 })
 
+test('guests that have left their bridge are one incident, which lasts until they answer', async () => {
+  const { stage, node, press, listCritical, listSubjects } = await openWith([])
+  await addChecks(stage, 303, { home: 8123 })
+  const inside = insideOf(stage.world.guest(303))
+  setAilment(node, 'ports-loose', true)
+  inside.firewall = true
+  await stage.pass(minutes(4))
+  assert.is(await press('bridge.loose-ports'), 'Reconnect the guests')
+  assert.match(listSubjects()[0], /^agent1 has disconnected .* from vmbr0$/)
+  assert.not.match(listSubjects().join(), 'Resolved')
+  delete inside.firewall
+  await stage.pass(minutes(4))
+  assert.equal(listCritical(), [])
+})
+
 test.run()

@@ -16,6 +16,7 @@ const MERGE_MS = minutes(1)
 /** What the kind of an incident says about the fault behind it. */
 const CAUSES_OF_KIND: Record<string, Cause[]> = {
   'bridge.no-port': ['blocked'],
+  'bridge.loose-ports': ['blocked'],
   'cluster.unreachable': ['blocked'],
   'guest.docker-down': ['crashed', 'hangs'],
   'guest.docker-loop': ['crashed'],

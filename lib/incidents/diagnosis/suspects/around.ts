@@ -37,6 +37,7 @@ const isOpenToDoubt = (problem: FailingProblem): boolean => {
     failedStart ||
     problem.files ||
     problem.cause === 'no-dns' ||
+    problem.cause === 'bridge-missing' ||
     MAY_FOLLOW_CHANGES.includes(kind)
   )
     return true

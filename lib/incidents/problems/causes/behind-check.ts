@@ -32,7 +32,7 @@ export const GUEST_DOWN = [
   'guest.panicked',
   'guest.frozen-disks',
 ]
-const CUTTING_OFF = ['bridge.no-port', 'docker.blocks']
+const CUTTING_OFF = ['bridge.no-port', 'bridge.loose-ports', 'docker.blocks']
 const SILENCE = new Set<ResultCode | undefined>(['timeout', 'unreachable', 'no-resolver'])
 
 export const isSilent = ({ status, last }: CheckState): boolean =>

@@ -2,21 +2,18 @@
 
 import { minutes } from '../../../base/clock.ts'
 import { duration } from '../../../base/format.ts'
-import { keyOf, parseKey } from '../../../base/keys.ts'
-import { machineOf } from '../../../cluster/checks/define.ts'
-import type { CheckState } from '../../../cluster/checks/types.ts'
 import { defineProbe, plainName, unreadable } from '../../../cluster/probes/command.ts'
-import { guestOf } from '../../diagnosis/evidence/failing-checks.ts'
 import { onNode, type Repair } from '../../repairs/repair.ts'
 import { listSteps } from '../../repairs/sequences.ts'
 import { startNodeUnit } from '../../repairs/service.ts'
 import { FACT, failure, lasting, RECHECKED, subject } from '../define.ts'
 import { dockerBlocksGuests, OPEN_BRIDGES } from '../docker-firewall.ts'
-import { about, factOn, isKnownOn, nodeFactRule } from '../fact-rules.ts'
+import { about, isKnownOn, nodeFactRule } from '../fact-rules.ts'
 import { failedOnNode, restartOnNode } from '../failed-node-units.ts'
 import type { ManualFor, Reasoned } from '../manual.ts'
+import { cutOffRule } from '../of-nodes/cut-off.ts'
 import { onlineNodes, realGuestsOn, seesNode } from '../scene.ts'
-import type { ProblemRule, Scene } from '../types.ts'
+import type { ProblemRule } from '../types.ts'
 import { JARVIS_HOST } from './access.ts'
 
 /** Names that are passed on. A process of a container can call itself anything. */
@@ -82,45 +79,17 @@ const sambaErrors = nodeFactRule('samba', ({ errors }) =>
       ],
 )
 
-/** Returns the checks of its guests that fell silent with the open incident about Docker, and still are. */
-const listCutOff = (node: string, scene: Scene): CheckState[] => {
-  const openSince = scene.sinceOf?.(`docker.blocks ${keyOf('node', node)}`)
-  if (openSince === undefined) return []
-  return (scene.checks ?? []).filter((state) => {
-    const { status, last, since, isPaused } = state
-    const guest = guestOf(state, scene)
-    if (!guest?.vmid || guest.node !== node || guest.condition !== 'running') return false
-    const isSilent = status === 'down' && (last?.code === 'timeout' || last?.code === 'unreachable')
-    return isSilent && !isPaused && since > openSince - dockerBlocksGuests.every
-  })
-}
-
-const dockerBlocks = nodeFactRule(dockerBlocksGuests, (blocks, node, scene) => {
-  // The rules of the firewall do not prove that a guest gets through, but its check does.
-  const { at = 0 } = factOn(scene.probes, dockerBlocksGuests, node.name)
-  const awaitsCheck = listCutOff(node.name, scene).some(
-    (state) =>
-      state.last!.at <= at && !scene.openOn?.('check.down', machineOf(state.check) ?? '').length,
-  )
-  if (!blocks && !awaitsCheck) return []
-  const severity = realGuestsOn(scene, node.name).length > 0 ? 'crit' : 'warn'
-  return [
-    {
-      says: 'runs Docker, which blocks the network of its guests',
-      severity,
-      evidence: [{ label: 'Policy for forwarded packets', value: 'DROP' }],
-      nextStep: `Let them through: ${OPEN_BRIDGES}. Better: run Docker in a virtual machine.`,
-      guests: realGuestsOn(scene, node.name).map(({ vmid }) => vmid),
-      mayRepair: blocks ? undefined : false,
-    },
-  ]
+const dockerBridges = cutOffRule('docker.blocks', dockerBlocksGuests, (blocks, node, scene) => {
+  if (!blocks) return undefined
+  const guests = realGuestsOn(scene, node).map(({ vmid }) => vmid)
+  return {
+    says: 'runs Docker, which blocks the network of its guests',
+    severity: guests.length > 0 ? 'crit' : 'warn',
+    evidence: [{ label: 'Policy for forwarded packets', value: 'DROP' }],
+    nextStep: `Let them through: ${OPEN_BRIDGES}. Better: run Docker in a virtual machine.`,
+    guests,
+  }
 })
-
-const dockerBridges: ProblemRule = {
-  ...dockerBlocks,
-  sees: (scene, object) =>
-    dockerBlocks.sees(scene, object) && listCutOff(parseKey(object).ref, scene).length === 0,
-}
 
 const stuck = nodeFactRule(stuckProcesses, (counts) =>
   Object.entries(counts).map(([name, count]) => ({
