@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
+import { systemClock } from '../lib/base/clock.ts'
 import { keyOf } from '../lib/base/keys.ts'
 import { READ_FILES } from '../lib/cluster/changes/services/scripts.ts'
 import { createSurveyor } from '../lib/cluster/changes/services/surveyor.ts'
@@ -68,7 +69,7 @@ const follow = (guest: BedGuest, index: number): Followed => {
   const surveyor = createSurveyor({
     findRejection,
     site: undefined,
-    clock: Date,
+    clock: systemClock,
     log: { debug },
     ssh: { exec },
     store,

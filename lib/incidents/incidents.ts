@@ -42,6 +42,7 @@ import { disksIn, type FullDisk } from './problems/full-disks.ts'
 import { lookForProblems, type NextStep, type Problem } from './problems/problems.ts'
 import type { FailedJob, OwnFailure, Scene } from './problems/types.ts'
 import { createRecorder } from './recorder.ts'
+import { isAboutData, judgeRecoveredData } from './recovered-data.ts'
 import { goesWith, mayBeRemoved } from './removal.ts'
 import { createRestartPolicies, type RestartPolicies } from './restart-policies.ts'
 import {
@@ -320,6 +321,11 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       const machines = [problem.object, ...others.map((other) => keyIn(watch.id, other))]
       return machines.some((machine) => jobs?.mayLackData(machine))
     }
+    const judgeData = ({ id }: Problem): ReturnType<typeof judgeRecoveredData> => {
+      const [entry, incident] = [watch.tracked.get(id), active().get(id)]
+      if (!entry || !incident || explainMootEnd(incident, watch)) return undefined
+      return judgeRecoveredData(entry, watch)
+    }
     const seen: Parameters<typeof track>[1] = {
       problems: look.problems
         .filter(
@@ -338,7 +344,9 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
         const { key } = splitKey(problem.object)
         if (!isMachineKey(key) || !isServiceOutage(problem)) return false
         return Boolean(
-          isUnderWork(key, watch) || jobs?.isRepairing(active().get(problem.id)?.id ?? 0),
+          isUnderWork(key, watch) ||
+            jobs?.isRepairing(active().get(problem.id)?.id ?? 0) ||
+            judgeData(problem),
         )
       },
     }
@@ -353,10 +361,10 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     saveFailedChecks(db, watch, followFailedChecks([...active().values()].filter(isOwn), watch))
     for (const problem of look.problems) merger.mergeIntoCause(watch, problem)
     for (const { problem, phase } of [...watch.tracked.values()])
-      if (phase === 'uncertain')
+      if (phase === 'uncertain' || phase === 'clearing')
         merger.mergeIntoCause(watch, {
           id: idAsItsSiteSees(problem.id),
-          partOf: findSuccessor(problem),
+          partOf: phase === 'clearing' ? judgeData(problem)?.successor : findSuccessor(problem),
         })
     recheck(watch, clock.monotonic())
   }
@@ -453,6 +461,30 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   const note: Incidents['note'] = (id, text, by) =>
     void store.log(id, { at: clock.now(), what: 'note', text, who: by })
 
+  const acceptRemoval: Incidents['acceptRemoval'] = (
+    id,
+    by,
+    said = 'it was removed on purpose',
+  ) => {
+    const incident = store.find(id)
+    const watch = incident && watchOf(incident.object)
+    if (!incident || !watch || !(mayBeRemoved(incident) || isAboutData(incident))) return false
+    const { object, detail = '' } = identityOf({ ...incident, id: incident.problem })
+    if (incident.kind === 'pool.missing') watch.pools.forget(parseKey(object).ref, detail)
+    if (incident.kind === 'storage.disk-lost') watch.ownDisks.forget(parseKey(object).ref)
+    if (incident.kind === 'application.broken') watch.reports.set(detail, undefined)
+    if (isAboutData(incident)) watch.diagnosis?.changes?.surveyor?.data.accept(object, detail)
+    const gone = [...active().values()].filter((one) => goesWith(one, incident))
+    // Nothing has recovered, so nobody is told that it is resolved.
+    recorder.endAll((one) => gone.includes(one), {
+      is: 'moot',
+      why: `${by} said that ${said}`,
+    })
+    for (const { problem } of gone) watch.tracked.delete(problem)
+    checkSite(watch)
+    return true
+  }
+
   const stopListening = [
     bus.on('cluster.polled', ({ site }) =>
       watches.filter(({ id }) => id === site).forEach(checkSite),
@@ -517,6 +549,8 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     dismiss(id, by) {
       const incident = store.find(id)
       if (!incident || incident.endedAt !== undefined) return false
+      // No reading would end it, and the next outage of its service would join it unheard.
+      if (isAboutData(incident)) return acceptRemoval(id, by, 'the data is as it should be')
       db.tx(() => {
         store.acknowledge(id, clock.now())
         store.log(id, { at: clock.now(), what: 'state', text: 'dismissed', who: by })
@@ -545,24 +579,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       checkSite(watch)
       return true
     },
-    acceptRemoval(id, by, said = 'it was removed on purpose') {
-      const incident = store.find(id)
-      const watch = incident && watchOf(incident.object)
-      if (!incident || !watch || !mayBeRemoved(incident)) return false
-      const { object, detail = '' } = identityOf({ ...incident, id: incident.problem })
-      if (incident.kind === 'pool.missing') watch.pools.forget(parseKey(object).ref, detail)
-      if (incident.kind === 'storage.disk-lost') watch.ownDisks.forget(parseKey(object).ref)
-      if (incident.kind === 'application.broken') watch.reports.set(detail, undefined)
-      const gone = [...active().values()].filter((one) => goesWith(one, incident))
-      // Nothing has recovered, so nobody is told that it is resolved.
-      recorder.endAll((one) => gone.includes(one), {
-        is: 'moot',
-        why: `${by} said that ${said}`,
-      })
-      for (const { problem } of gone) watch.tracked.delete(problem)
-      checkSite(watch)
-      return true
-    },
+    acceptRemoval,
     reportBroken(site, { stillBrokenAfter, ...report }) {
       const watch = watches.find(({ id }) => id === site)!
       const known = watch.reports.find(report.application)

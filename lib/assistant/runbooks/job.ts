@@ -10,11 +10,6 @@ import type { Job } from '../../base/job.ts'
 import { isKeyOf } from '../../base/keys.ts'
 import { isMerged } from '../../base/sentences/facts.ts'
 import { type SiteId, siteOfKey } from '../../base/sites.ts'
-import {
-  describeDoubt,
-  findNewBeginning,
-  LOOK_FOR_DATA,
-} from '../../cluster/changes/data/inspect.ts'
 import { machineKey } from '../../cluster/machine.ts'
 import type { Incidents } from '../../incidents/incidents.ts'
 import { inputOf, type RunbookInput } from '../../incidents/repairs/plan.ts'
@@ -42,8 +37,6 @@ import type { WantedHealth } from './wanted.ts'
 export const RUNBOOK_JOB = 'runbook'
 export const isRepair = (job: Job | undefined): boolean => (job?.outer ?? job)?.kind === RUNBOOK_JOB
 export const PROOF = 'Check that the problem is over'
-/** The proof saves this if a service has made the folder of its data anew. */
-const BEGUN_ANEW = 'begun-anew'
 
 /** Only the repair of an outage in a machine has `wanted`. */
 type Input = RunbookInput & { wanted?: WantedHealth | undefined }
@@ -113,16 +106,6 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<Input> => 
       awaitVerdict(site, step, ref, found, { goal: cure, holdsMs, isImpatient }),
     )
     const look = site.lookAgain(machineKey(ref))
-    // A restart moves no data, so a listing that fails is no reason to doubt it.
-    const place =
-      verdict.is !== 'broken' &&
-      (await findNewBeginning(site, ref, cure.services).catch(() => undefined))
-    if (place) {
-      step.save(BEGUN_ANEW)
-      throw new AppError('failed', `The service was started. ${describeDoubt(place)}`, {
-        code: 'unsure',
-      })
-    }
     if (verdict.is === 'works' || hasMovedOn()) return verdict.is === 'works'
     // The last look may show the service just started, and the alert would then name the wrong next step.
     await look
@@ -203,14 +186,12 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<Input> => 
       )
     },
     // Its steps act as the person who started it, with the rights of that time.
-    whyNotContinued({ by: starter, left }, by) {
-      if (left?.mayLackData) return 'Another try would not bring the data back.'
+    whyNotContinued({ by: starter }, by) {
       return starter.kind === 'person' && (starter.name !== by.name || starter.scope !== by.scope)
         ? `This repair acts in the name of ${starter.name} (${starter.scope}). Start it again from its incident.`
         : undefined
     },
     async windUp({ job, input, savedBy }) {
-      if (savedBy(PROOF) === BEGUN_ANEW) return { text: LOOK_FOR_DATA, mayLackData: true }
       const calls = job.steps.slice(0, input.steps.length)
       // After an absence, the step that waited for a request does not run again.
       for (const approval of calls.flatMap(({ name }) => approvalOf(savedBy(name)) ?? []))

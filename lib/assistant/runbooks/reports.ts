@@ -151,7 +151,6 @@ export const createReports = (
     },
     /** Its incident has the failure in its timeline, and sends the alerts. */
     reportsItself(job: Job, code?: OutcomeCode): boolean {
-      if (job.left?.mayLackData) return false
       const incident = incidents.find(inputOf(job).incident)
       if (isMerged(incident)) return true
       // The problem is gone or accepted, but a half-done repair may have left another one.

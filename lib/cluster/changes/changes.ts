@@ -58,7 +58,7 @@ export type ChangesOptions = {
   site: SiteId
   db: Db
   copies: FileCopies
-  clock: Pick<Clock, 'now' | 'after'>
+  clock: Pick<Clock, 'now' | 'monotonic' | 'after'>
   log: Pick<Log, 'debug' | 'warn'>
   bus: Pick<Bus<Events>, 'on'>
   inventory: Pick<GuestInventory, 'onRead'>

@@ -22,6 +22,7 @@ import { insideProblems } from './subjects/inside.ts'
 import { containerProblems } from './subjects/inside-containers.ts'
 import { fileSystemProblems } from './subjects/inside-file-systems.ts'
 import { lostFolderProblems } from './subjects/inside-lost-folders.ts'
+import { missingDataProblems } from './subjects/inside-missing-data.ts'
 import { mountInGuestProblems } from './subjects/inside-mounts.ts'
 import { notEnabledProblems } from './subjects/inside-not-enabled.ts'
 import { readOnlyProblems } from './subjects/inside-read-only.ts'
@@ -77,6 +78,7 @@ export const subjects = [
   readOnlyProblems,
   insideProblems,
   rejectedFileProblems,
+  missingDataProblems,
   lostFolderProblems,
   notEnabledProblems,
   fileSystemProblems,

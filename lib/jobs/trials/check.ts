@@ -10,7 +10,7 @@ import { CONFIRMS_WITHIN_MS } from './node/guard.ts'
 import { readProgress } from './progress.ts'
 import { startFallen, toOwner } from './services.ts'
 import { KEEP, START, type TrialInput, type TrialRun } from './types.ts'
-import { judgeData, noteNewBeginning } from './versions/data.ts'
+import { judgeData } from './versions/data.ts'
 
 export const FORMER_ERRORS = 'former errors'
 
@@ -82,11 +82,5 @@ export const judgeTrial = async (
     hasNewDocker: starts.some(({ name }) => name === 'docker.service'),
   })
   if (verdict.is !== 'works') await keepNewError(run, goal, at)
-  // After "unsure", the checks may still pass later, which would resolve the incident.
-  if (verdict.is !== 'broken' && input.hasIncident && !hasKind(input, 'script', 'undo'))
-    await noteNewBeginning(run, services).catch((thrown) => {
-      // The judge may be unsure because the guest does not answer, and that verdict must stand.
-      if (verdict.is === 'works') throw thrown
-    })
   return judgeData(run, verdict)
 }

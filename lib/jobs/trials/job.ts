@@ -6,7 +6,7 @@ import { someOf } from '../../base/format.ts'
 import type { Left } from '../../base/job.ts'
 import { keyOf } from '../../base/keys.ts'
 import { keyIn } from '../../base/sites.ts'
-import { describeDoubt, LOOK_FOR_DATA } from '../../cluster/changes/data/inspect.ts'
+import { LOOK_FOR_DATA } from '../../cluster/changes/data/inspect.ts'
 import { KEPT_IN } from '../../cluster/changes/types.ts'
 import { describePlace, machineKey } from '../../cluster/machine.ts'
 import { runChecks } from '../judge/health.ts'
@@ -42,7 +42,7 @@ import {
   type TrialRun,
   type TrialSteps,
 } from './types.ts'
-import { noteNewBeginning, recallDoubtfulData, requireUsableData } from './versions/data.ts'
+import { recallDoubtfulData, requireUsableData } from './versions/data.ts'
 import { hasBegunRollback } from './versions/former-rollback.ts'
 
 /** The lines of a log have their times in whole seconds. */
@@ -124,13 +124,10 @@ const keep: Work = async (run, input) => {
     expected &&
     triesStart &&
     (await once(run.step, 'works unchanged', () => worksUnchanged(run, expected)))
-  ) {
-    const text = 'The application works again without the revert.'
-    // A start moves no data, so a listing that fails is no reason to doubt it.
-    const place = await noteNewBeginning(run, expected.services).catch(() => undefined)
-    if (place) throw new AppError('failed', `${text} ${describeDoubt(place)}`, { code: 'unsure' })
-    throw new AppError('conflict', text, { code: 'nothing-to-mend' })
-  }
+  )
+    throw new AppError('conflict', 'The application works again without the revert.', {
+      code: 'nothing-to-mend',
+    })
   if (input.going) await requireUsableData(run, input.going)
   for (const { kind, part } of input.parts)
     await once(run.step, `kept ${kind}`, async () => TRIAL_KINDS[kind]!.keep?.(run, part) ?? '')
@@ -270,8 +267,6 @@ const conclude: Work = async (run, input) => {
 
 const describeLeft = (saved: Saved, input: TrialInput): Left | undefined => {
   const { label } = input.guest
-  if (recall(saved, KEEP, 'works unchanged') && recallDoubtfulData(saved))
-    return { text: LOOK_FOR_DATA, mayLackData: true }
   if (listBegun(saved, input).length === 0)
     return saved.savedBy(START)
       ? undefined

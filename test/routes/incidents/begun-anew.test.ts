@@ -1,11 +1,10 @@
-/** A service that has lost the folder of its data begins anew, and passes its check. */
+/** A service that has lost its data begins anew, and passes its check. */
 
 import * as assert from 'uvu/assert'
-import { writeFile } from '../../../lab/world/files.ts'
 import { restartUnit } from '../../../lab/world/insides.ts'
 import { minutes } from '../../../lib/base/clock.ts'
 import { person } from '../../support/actions.ts'
-import { CONFIG, openAway } from '../../support/away-stage.ts'
+import { openAway } from '../../support/away-stage.ts'
 import { approveIn } from '../../support/people-on-stage.ts'
 import { stageSuite } from '../../support/stage.ts'
 
@@ -14,7 +13,7 @@ const PLACE = '/var/lib/homeassistant'
 
 const openRecorded = async () => {
   const home = await openAway(open, 'off')
-  const { stage, alice, guest, outages, until } = home
+  const { stage, guest, unit, alerts, outages, until } = home
   stage.safety.settings.set({ level: 1 }, 'alice')
   const makeFolder = (): void => {
     const at = Math.floor(stage.world.now() / 1000)
@@ -27,92 +26,105 @@ const openRecorded = async () => {
   }
   makeFolder()
   await stage.pass(minutes(65))
+  const whole = [...guest.data.dataListing]
 
-  const revert = async () => {
-    const findChanges = () => outages()[0]?.outage?.suspects?.[0]?.changes
-    await until(() => outages()[0]?.incident && findChanges())
-    const { incident } = outages()[0]
-    const args = { vmid: 303, changes: findChanges() }
-    void stage.tools.call({ tool: 'change_revert', args, caller: person })
-    await until(() => stage.safety.approvals.waiting().length > 0)
-    await approveIn(stage, alice, stage.safety.approvals.waiting()[0].id)
-    const findJob = () => stage.jobs.list({ kind: 'change-revert' })[0]
-    await until(() => findJob()?.endedAt, minutes(40))
-    return { ...findJob(), incident }
+  const fail = async (): Promise<number> => {
+    unit().state = 'failed'
+    await until(() => outages()[0]?.incident)
+    await stage.pass(minutes(2))
+    return outages()[0].incident
   }
-  const resolvesOnlyAfterDismissal = async ({ id, incident }): Promise<void> => {
-    const hasEnded = (): boolean => stage.incidents.find(incident).endedAt !== undefined
-    await stage.pass(minutes(6))
-    assert.equal([stage.checks.find('home').status, hasEnded()], ['up', false])
-    stage.jobs.dismiss(id)
-    await until(hasEnded)
+  const start = (): void => restartUnit(unit(), stage.world.now())
+  const findDoubt = () =>
+    stage.incidents.problems().find(({ kind }) => kind === 'guest.data-missing')
+  const listResolved = () => alerts().filter(({ subject }) => subject.includes('Resolved'))
+  const resolvesNothing = async (says = PLACE) => {
+    const doubt = await until(findDoubt).then(findDoubt)
+    await stage.pass(minutes(10))
+    assert.equal([stage.checks.find('home').status, outages(), listResolved()], ['up', [], []])
+    assert.match(alerts().at(-1).subject, 'may have started without its data')
+    assert.match(alerts().at(-1).text, says)
+    return doubt.incident
   }
-  return { ...home, makeFolder, revert, resolvesOnlyAfterDismissal }
+  return { ...home, whole, makeFolder, fail, start, findDoubt, listResolved, resolvesNothing }
 }
 
-test('a revert after which its check passes resolves nothing', async () => {
-  const { stage, makeFolder, revert, resolvesOnlyAfterDismissal } = await openRecorded()
-  stage.scenarios.on('config-typo', '303')
-  makeFolder()
-  const job = await revert()
-  assert.match(job.text, `may have started without the data in ${PLACE}`)
-  await resolvesOnlyAfterDismissal(job)
-})
-
-test('nor does one after which the service is slow to answer', async () => {
-  const { stage, unit, makeFolder, revert, resolvesOnlyAfterDismissal } = await openRecorded()
-  stage.scenarios.on('config-typo', '303')
-  makeFolder()
-  unit().onStart = () => (unit().conduct = { answers: 503 })
-  const job = await revert()
-  unit().conduct = undefined
-  await resolvesOnlyAfterDismissal(job)
-})
-
-test('nor does the plain start that comes before a revert', async () => {
-  const { stage, guest, unit, makeFolder, revert, resolvesOnlyAfterDismissal } =
+test('its return by itself resolves nothing, until the owner has looked', async () => {
+  const { stage, until, makeFolder, fail, start, findDoubt, listResolved, resolvesNothing } =
     await openRecorded()
-  const text = guest.data.files[CONFIG].text.replace('timeout: 30', 'timeout: 45')
-  writeFile(guest, CONFIG, text, stage.world.now())
-  restartUnit(unit(), stage.world.now())
-  unit().state = 'failed'
+  await fail()
   makeFolder()
-  const job = await revert()
-  assert.is(guest.data.files[CONFIG].text, text)
-  await resolvesOnlyAfterDismissal(job)
+  start()
+  const incident = await resolvesNothing()
+  assert.ok(stage.incidents.dismiss(incident, 'alice'))
+  assert.equal([findDoubt(), listResolved()], [undefined, []])
+
+  await fail()
+  start()
+  await until(() => listResolved().length > 0)
+  assert.is(findDoubt(), undefined)
 })
 
-test('a folder that was made again and is still empty stays in the record until its start is proved', async () => {
-  const { stage, guest, unit, makeFolder } = await openRecorded()
-  const { insides, changes } = stage.sites.home
-  makeFolder()
-  guest.data.dataListing.pop()
-  restartUnit(unit(), stage.world.now())
-  await stage.pass(minutes(1))
-  await insides.look('guest/303')
-  await stage.pass(minutes(1))
-  const [record] = changes.versions.dataOf('guest/303')['homeassistant.service']
-  assert.equal(Object.keys(record.files), [`${PLACE}/home.db`])
-})
-
-test('nor does a start by Jarvis, unless the folder is the old one', async () => {
-  const { stage, unit, alerts, until, makeFolder, resolvesOnlyAfterDismissal } =
+test('nor does a start by Jarvis with an empty folder, until the old files are back', async () => {
+  const { stage, guest, unit, whole, until, start, findDoubt, resolvesNothing } =
     await openRecorded()
   stage.safety.settings.set({ level: 3 }, 'alice')
-  const crash = async (before = () => {}) => {
-    const known = stage.jobs.list({ kind: 'runbook' }).length
-    unit().state = 'failed'
-    before()
-    await until(() => stage.jobs.list({ kind: 'runbook' }).length > known)
-    await until(() => stage.jobs.open().length === 0)
-    return stage.jobs.list({ kind: 'runbook' })[0]
-  }
-  assert.is((await crash()).state, 'done')
-  await stage.pass(minutes(35))
-  const job = await crash(makeFolder)
-  await resolvesOnlyAfterDismissal({ id: job.id, incident: job.input.incident })
-  const { text } = alerts().find(({ text }) => text.includes(`without the data in ${PLACE}`))
-  assert.match(text, 'Dismiss this incident once you have dealt with it.')
+  guest.data.dataListing.pop()
+  unit().state = 'failed'
+  await resolvesNothing()
+  guest.data.dataListing = whole
+  start()
+  await until(() => !findDoubt())
+})
+
+test('nor does a revert', async () => {
+  const { stage, alice, outages, until, makeFolder, resolvesNothing } = await openRecorded()
+  stage.scenarios.on('config-typo', '303')
+  makeFolder()
+  const findChanges = () => outages()[0]?.outage?.suspects?.[0]?.changes
+  await until(() => outages()[0]?.incident && findChanges())
+  void stage.tools.call({
+    tool: 'change_revert',
+    args: { vmid: 303, changes: findChanges() },
+    caller: person,
+  })
+  await until(() => stage.safety.approvals.waiting().length > 0)
+  await approveIn(stage, alice, stage.safety.approvals.waiting()[0].id)
+  await resolvesNothing()
+})
+
+test('nor does a check that passes only long after that start', async () => {
+  const { stage, unit, makeFolder, fail, start, resolvesNothing } = await openRecorded()
+  await fail()
+  makeFolder()
+  start()
+  unit().conduct = { answers: 503 }
+  await stage.pass(minutes(70))
+  unit().conduct = undefined
+  await resolvesNothing()
+})
+
+test('data that cannot be listed is in doubt until it can', async () => {
+  const { stage, guest, whole, until, fail, start, findDoubt, resolvesNothing } =
+    await openRecorded()
+  await fail()
+  guest.data.dataListing = ['cut']
+  start()
+  await resolvesNothing('cannot list its data')
+  guest.data.dataListing = whole
+  await stage.pass(minutes(15))
+  await until(() => !findDoubt())
+})
+
+test('data that the owner has removed before the outage does not hold it open', async () => {
+  const { stage, until, makeFolder, fail, start, findDoubt, listResolved } = await openRecorded()
+  makeFolder()
+  start()
+  await stage.pass(minutes(30))
+  await fail()
+  start()
+  await until(() => listResolved().length > 0)
+  assert.is(findDoubt(), undefined)
 })
 
 test.run()

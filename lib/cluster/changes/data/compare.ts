@@ -242,59 +242,41 @@ const isEmptied = (was: DataFile, is: DataFile): boolean => {
 export const listShrunk = ({ files }: Pick<DataListing, 'files'>, present: DataListing): string[] =>
   Object.keys(files).filter((path) => (present.files[path]?.bytes ?? Infinity) < files[path]!.bytes)
 
-/** `before` has the data as the former version has found it, and `present` has the data after its start. */
-export const findEmptied = (
-  before: Pick<DataListing, 'files'>,
+/** Lists the files whose loss would be a loss of data. */
+export const listLasting = (files: Record<string, DataFile>): string[] =>
+  listCounting(files, (path) => !LOG.test(path))
+
+/** Returns a test for a file of `before` that is deleted without a successor, set aside or emptied. */
+export const isGone = (
+  before: Record<string, DataFile>,
   present: DataListing,
-): Loss | undefined => {
-  const paths = listCounting(before.files, () => true).filter((path) => !LOG.test(path))
+): ((path: string) => boolean) => {
   const series = new Set(Object.keys(present.files).map(toSeries))
-  const lost = paths.filter((path) => {
-    const [was, is] = [before.files[path]!, present.files[path]]
+  return (path) => {
+    const [was, is] = [before[path]!, present.files[path]]
     if (!is) return !series.has(toSeries(path))
     const isSetAside = findRenamed(was, path, present) !== undefined && 2 * is.bytes <= was.bytes
     return isSetAside || isEmptied(was, is)
-  })
-  const weigh = (some: readonly string[]): number => sumBytes(some.map((one) => before.files[one]!))
-  return 2 * weigh(lost) > weigh(paths) ? { how: 'emptied', path: lost[0]! } : undefined
+  }
 }
 
-type Recorded = Pick<DataRecord, 'now' | 'provedNow' | 'places' | 'files' | 'madeByRun'>
+export const hasLostMost = (
+  lost: readonly string[],
+  all: readonly string[],
+  files: Record<string, DataFile>,
+): boolean => {
+  const weigh = (some: readonly string[]): number => sumBytes(some.map((one) => files[one]!))
+  return 2 * weigh(lost) > weigh(all)
+}
 
-/** A run that has made this folder, and has found its other data in place, was no first run. So each start makes the folder. */
-const isScratch = (
-  place: string,
-  { places, files, madeByRun = [] }: Recorded,
-  program: readonly string[],
-): boolean =>
-  madeByRun.includes(place) &&
-  places
-    .filter((one) => !madeByRun.includes(one) && !program.includes(one))
-    .some(
-      (one) =>
-        listCounting(
-          files,
-          (path) => isBelow(path, one) && !isBelow(path, place) && !LOG.test(path),
-        ).length > 0,
-    )
-
-/** Returns a folder of data that was made again since its service last proved itself. A restore or a copy would have brought older files into it. */
-export const findBegunAnew = (
-  record: Recorded,
-  { births, files }: DataListing,
-  program: readonly string[],
-): string | undefined => {
-  const { now, provedNow = now } = record
-  return record.places.find(
-    (place) =>
-      (births[place] ?? 0) > provedNow &&
-      !program.includes(place) &&
-      listCounting(record.files, (path) => isBelow(path, place) && !LOG.test(path)).length > 0 &&
-      !isScratch(place, record, program) &&
-      Object.keys(files).every(
-        (path) => !isBelow(path, place) || files[path]!.writtenAt > provedNow,
-      ),
-  )
+/** `before` has the data as the former version has found it, and `present` has the data after its start. */
+export const findEmptied = (
+  { files }: Pick<DataListing, 'files'>,
+  present: DataListing,
+): Loss | undefined => {
+  const paths = listLasting(files)
+  const lost = paths.filter(isGone(files, present))
+  return hasLostMost(lost, paths, files) ? { how: 'emptied', path: lost[0]! } : undefined
 }
 
 /** Returns the files of a listing that are data, and so are worth comparing after a start. */

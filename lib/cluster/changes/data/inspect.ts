@@ -7,19 +7,12 @@ import { type Machine, machineKey } from '../../machine.ts'
 import { isWorking } from '../services/surveyor.ts'
 import type { ServiceState } from '../services/types.ts'
 import type { TimeSpan } from '../types.ts'
-import {
-  type DataUpdate,
-  findBegunAnew,
-  findEmptied,
-  listRewritten,
-  listShrunk,
-  pickData,
-} from './compare.ts'
-import { fillShares, listData, type MachineAccess, readContents } from './listing.ts'
+import { type DataUpdate, findEmptied, listRewritten, pickData } from './compare.ts'
+import { addContents, fillShares, listAgain, listData } from './listing.ts'
 import { hasDataOutside, placeLoss } from './outside.ts'
 import { type DatabaseSite, inspectTables, listServers, type Updated } from './tables/inspect.ts'
 import { isBeside, type UnreadServer } from './tables/users.ts'
-import type { DataListing, DataRecord, Loss } from './types.ts'
+import type { DataRecord, Loss } from './types.ts'
 
 /** The span is that of the update (ms). */
 export type DataRollback = TimeSpan &
@@ -44,15 +37,6 @@ export type InspectedData = {
 const listNames = (unread: readonly UnreadServer[]): string[] => [
   ...new Set(unread.map(({ name }) => name)),
 ]
-
-const addContents = async (
-  reach: MachineAccess,
-  { files }: Pick<DataListing, 'files'>,
-  wanted: Parameters<typeof readContents>[1],
-): Promise<void> => {
-  for (const [path, content] of await readContents(reach, wanted))
-    if (files[path]) files[path].content = content
-}
 
 /** An image replaces nothing while its former container runs. */
 const findInstallation = (service: ServiceState, { earliest }: TimeSpan): number | undefined => {
@@ -213,34 +197,11 @@ export const findEmptyStart = async (
   for (const service of site.changes.surveyOf(machineKey(machine))?.services ?? []) {
     const before = found[service.name]
     if (!before || Object.keys(before.files).length === 0) continue
-    const present = await listData(reach, service, before)
+    const present = await listAgain(reach, service, before)
     if (present.lacksShares && before.shares?.length)
       throw new AppError('unreachable', 'The share of the application was not listed in time.')
-    await addContents(
-      reach,
-      present,
-      listShrunk(before, present).map((path) => [path, 0]),
-    )
     const loss = findEmptied(before, present)
     if (loss) return loss
-  }
-  return undefined
-}
-
-/** Returns a folder in which one of these services has begun anew since it last worked. Throws `unreachable` if it cannot look. */
-export const findNewBeginning = async (
-  site: DatabaseSite,
-  machine: Machine,
-  named: readonly { name: string }[],
-): Promise<string | undefined> => {
-  const names = named.map(({ name }) => name)
-  const { services = [] } = site.changes.surveyOf(machineKey(machine)) ?? {}
-  for (const service of services.filter(({ name }) => names.includes(name))) {
-    const [record] = listRecords(site, machine, service)
-    if (!record || Object.keys(record.files).length === 0) continue
-    const present = await listData({ ssh: site.ssh, machine }, service, record)
-    const place = findBegunAnew(record, present, Object.keys(service.program?.places ?? {}))
-    if (place) return place
   }
   return undefined
 }

@@ -6,6 +6,8 @@ import { isBelow } from '../../../base/sanitize.ts'
 import { hasEnded, type Machine, runOn } from '../../machine.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
 import type { ServiceState } from '../services/types.ts'
+import { listShrunk } from './compare.ts'
+import { SYSTEM_FOLDER } from './missing.ts'
 import { CHECK_RUN, LIST_DATA, SUM_DATA, SUMMED_BYTES } from './scripts.ts'
 import type { ContentChecksums, DataListing, DataRecord } from './types.ts'
 
@@ -117,6 +119,7 @@ export const listData = async (
     const lines = [
       ...flags,
       ...places.map((path) => `place ${path}`),
+      ...(known ? [`known ${SYSTEM_FOLDER}`] : []),
       ...Object.keys(known?.files ?? {}).flatMap((path) => [`known ${path}`, `known ${path}-wal`]),
     ]
     const all = [...args, ...Object.keys(program?.places ?? {})]
@@ -149,6 +152,30 @@ export const readContents = async (
       },
     ),
   )
+}
+
+export const addContents = async (
+  reach: MachineAccess,
+  { files }: Pick<DataListing, 'files'>,
+  wanted: Parameters<typeof readContents>[1],
+): Promise<void> => {
+  for (const [path, content] of await readContents(reach, wanted))
+    if (files[path]) files[path].content = content
+}
+
+/** Lists the data of a record again, with the checksums that tell a compaction from an empty start. */
+export const listAgain = async (
+  reach: MachineAccess,
+  service: ServiceState,
+  before: NonNullable<Parameters<typeof listData>[2]>,
+): Promise<DataListing> => {
+  const present = await listData(reach, service, before)
+  await addContents(
+    reach,
+    present,
+    listShrunk(before, present).map((path) => [path, 0]),
+  )
+  return present
 }
 
 /** `since` is in seconds by the clock of the machine. */

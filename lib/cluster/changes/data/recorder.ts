@@ -10,7 +10,16 @@ import { identifyProgram } from '../programs/program.ts'
 import type { ServiceState, Survey } from '../services/types.ts'
 import type { VersionStore } from '../version-store.ts'
 import { BURST } from './compare.ts'
-import { fillShares, hasRunSince, listData, type MachineAccess, readContents } from './listing.ts'
+import {
+  dropBelow,
+  fillShares,
+  hasRunSince,
+  listAgain,
+  listData,
+  type MachineAccess,
+  readContents,
+} from './listing.ts'
+import { followMissing, keepVanished } from './missing.ts'
 import { readServer } from './tables/reading.ts'
 import type { ServerRecord } from './tables/types.ts'
 import type { DataFile, DataRecord } from './types.ts'
@@ -20,8 +29,6 @@ export const RENEWS_MS = hours(1)
 const MOST_VERSIONS = 3
 /** An installer may add files for this long after its last code. */
 const INSTALLS_MS = minutes(1)
-/** A unit may make its folders this long before its start counts. */
-const PREPARES_MS = seconds(30)
 
 /** `isProved`: the service has worked for some minutes since its last start. */
 export type Working = { service: ServiceState; isProved: boolean }
@@ -81,10 +88,6 @@ export const takeRecord = async (
     at,
     version,
     loadedAt,
-    madeByRun: places.filter(
-      (place) =>
-        loadedAt > 0 && seconds(listing.births[place] ?? 0) + lagMs > loadedAt - PREPARES_MS,
-    ),
     now,
     places,
     shares,
@@ -96,6 +99,9 @@ export const takeRecord = async (
   }
 }
 
+const hasStartedSince = ({ loadedAt = 0 }: ServiceState, record: DataRecord): boolean =>
+  loadedAt > record.loadedAt + seconds(5)
+
 /** A new version gets its first record only once it has proved itself, because that record says that it has worked. */
 const isDue = (
   { service, isProved }: Working,
@@ -105,13 +111,38 @@ const isDue = (
   if (last?.version !== identifyVersion(service)) return isProved
   // A listing may wake a disk, while a database server keeps its own disk awake anyway.
   const restsMs = last.hasLargeDisk && !last.hasServer ? days(1) : RENEWS_MS / 2
-  return at - last.at >= restsMs || (service.loadedAt ?? 0) > last.loadedAt + seconds(5)
+  return at - last.at >= restsMs || hasStartedSince(service, last)
 }
 
-const hasEmptiedPlace = (before: DataRecord, now: DataRecord): boolean => {
-  const isFilled = (place: string, { files }: DataRecord): boolean =>
-    Object.entries(files).some(([path, { bytes }]) => bytes > 0 && isBelow(path, place))
-  return before.places.some((place) => isFilled(place, before) && !isFilled(place, now))
+/** `isPartial`: a share has not answered, so its data is left out. `at` is in ms. Throws `unreachable` if nothing can be listed. */
+export const compareWithRecord = async (
+  reach: MachineAccess,
+  service: ServiceState,
+  record: DataRecord,
+  at: number,
+): Promise<Pick<DataRecord, 'missing' | 'emptied'> & { isPartial: boolean }> => {
+  const files = { ...record.missing?.files, ...record.files }
+  const present = await listAgain(reach, service, { ...record, files })
+  const unlisted = present.lacksShares ? (record.shares ?? []) : []
+  const program = Object.keys(service.program?.places ?? {})
+  const found = followMissing(dropBelow(record, unlisted), present, program, at)
+  const isPartial = unlisted.length > 0 && !record.lacksShares
+  return { ...found, missing: found.missing ?? (isPartial ? record.missing : undefined), isPartial }
+}
+
+/** The end of an outage may come long after the start, so the new record notes what that start has lacked. */
+const carryOver = async (
+  reach: MachineAccess,
+  service: ServiceState,
+  known: DataRecord,
+  record: DataRecord,
+): Promise<void> => {
+  const isNewRun = hasStartedSince(service, known)
+  const compares = known.missing?.isReported || (isNewRun && Object.keys(known.files).length > 0)
+  const found = compares ? await compareWithRecord(reach, service, known, record.at) : known
+  record.missing = found.missing
+  record.emptied = isNewRun && compares ? found.emptied : isNewRun ? undefined : known.emptied
+  if (!isNewRun) keepVanished(record, known)
 }
 
 /** A server that does not answer keeps its record. `now` is in ms. */
@@ -151,11 +182,9 @@ export const recordData = async (
     if (!isDue(one, known[0], at)) continue
     try {
       const record = await takeRecord(reach, one.service, known[0], { at, lagMs })
+      if (known[0]) await carryOver(reach, one.service, known[0], record)
       // An update that has begun since the look may have changed the data already.
       if (!(await hasRunSince(reach, one.service, (at - (lagMs ?? 0)) / 1000))) continue
-      // The verdict on its start still needs to know what was there.
-      if (!one.isProved && known[0] && hasEmptiedPlace(known[0], record)) continue
-      if (!one.isProved) record.provedNow = known[0]?.provedNow ?? known[0]?.now
       const former = known.filter(({ version }) => version !== record.version)
       all[one.service.name] = [record, ...former].slice(0, MOST_VERSIONS)
       store.saveData(key, all)

@@ -55,6 +55,17 @@ export type DataListing = {
   restartedAt?: number | undefined
 }
 
+/** A service has been seen to run without this data. `at` is in ms by the clock of Jarvis. */
+export type MissingData = {
+  /** Undefined if the data could not be listed. */
+  place?: string | undefined
+  at: number
+  /** Some of the lost files, by which their return is seen. */
+  files: Record<string, DataFile>
+  /** It was found at the end of an outage, and so is a problem. */
+  isReported?: true | undefined
+}
+
 /** The data of a service while one version of it worked. `at` is in ms by the clock of Jarvis. */
 export type DataRecord = Pick<
   DataListing,
@@ -64,10 +75,9 @@ export type DataRecord = Pick<
   version: string
   /** The start of the run in which it was taken (ms). */
   loadedAt: number
-  /** These places were made since that start. Without this list, that is unknown. */
-  madeByRun?: string[]
-  /** That run had not proved itself yet, so this is the `now` of the last record of a run that had. */
-  provedNow?: number | undefined
+  /** The start of that run has emptied these places. */
+  emptied?: string[] | undefined
+  missing?: MissingData | undefined
 }
 
 /** The records of a machine by the name of their service, the newest first. */

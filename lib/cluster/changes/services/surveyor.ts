@@ -11,6 +11,7 @@ import { hasEnded, type Machine, machineKey, nodeMachine, runOn } from '../../ma
 import type { Ssh } from '../../ssh/ssh.ts'
 import { type Comparisons, createComparisons } from '../baseline/comparisons.ts'
 import type { FileCopies } from '../copies.ts'
+import { createDataProof, type DataProof } from '../data/proof.ts'
 import { RENEWS_MS, recordData } from '../data/recorder.ts'
 import { isRoutine } from '../node-files.ts'
 import type { ChangeStore } from '../store.ts'
@@ -42,6 +43,7 @@ export type SurveySighting = { survey: Survey; inside: Inside; sameAt: number }
 /** Each `key` is that of a machine. */
 export type Surveyor = Masker & {
   comparisons: Pick<Comparisons, 'of' | 'expire'>
+  data: Omit<DataProof, 'forget'>
   listRejecting(key: string): readonly Rejecting[]
   listRemade(key: string): readonly Remade[]
   /** Tells whether a service that rejected a file has started again, and is too young to be judged at `at`, or a survey is to be repeated. */
@@ -69,7 +71,7 @@ export type FindRejection = (start: {
 export type SurveyorOptions = {
   findRejection: FindRejection
   site: SiteId
-  clock: Pick<Clock, 'now'>
+  clock: Pick<Clock, 'now' | 'monotonic'>
   log: Pick<Log, 'debug'>
   ssh: Pick<Ssh, 'exec'>
   store: ChangeStore
@@ -293,6 +295,12 @@ export const createSurveyor = (options: SurveyorOptions): Surveyor => {
     return done
   }
 
+  const data = createDataProof({
+    ...options,
+    surveyOf: (key) => store.surveyOf(toObject(key)),
+    enqueue: (key, work) => enqueue(`data of ${key}`, work),
+  })
+
   const prove = async (machine: Machine, inside: Inside): Promise<void> => {
     const { key, run, before: known } = prepare(machine)
     const due = (known?.services ?? [])
@@ -336,7 +344,7 @@ export const createSurveyor = (options: SurveyorOptions): Surveyor => {
         state.dataNotedAt = inside.at - RENEWS_MS + RETRIES_MS
         options.log.debug('changes: the data was not noted', { key, reason: messageOf(error) })
       }),
-    )
+    ).then(() => data.forget(key))
   }
 
   const follow = async (machine: Machine, inside: Inside): Promise<void> => {
@@ -370,6 +378,7 @@ export const createSurveyor = (options: SurveyorOptions): Surveyor => {
 
   return {
     comparisons,
+    data,
     mask: masker.mask,
     maskLogs: masker.maskLogs,
     removeFileLines: masker.removeFileLines,
@@ -388,6 +397,7 @@ export const createSurveyor = (options: SurveyorOptions): Surveyor => {
     onSighting: (listener) => void listeners.push(listener),
     forget(key) {
       followed.delete(key)
+      data.forget(key)
       masker.forget(key)
     },
   }

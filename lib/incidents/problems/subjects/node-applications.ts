@@ -7,6 +7,7 @@ import { isMutedOnHost } from './host-containers.ts'
 import { insideProblems } from './inside.ts'
 import { containerProblems } from './inside-containers.ts'
 import { lostFolderProblems } from './inside-lost-folders.ts'
+import { missingDataProblems } from './inside-missing-data.ts'
 import { notEnabledProblems } from './inside-not-enabled.ts'
 import { rejectedFileProblems } from './inside-rejected-files.ts'
 
@@ -34,6 +35,10 @@ export const nodeApplicationProblems = subject({
   'node.file-rejected': defineOnNodes(
     rejectedFileProblems.problems['guest.file-rejected'],
     'Configuration on a node rejected',
+  ),
+  'node.data-missing': defineOnNodes(
+    missingDataProblems.problems['guest.data-missing'],
+    'Started on a node without its data',
   ),
   'node.unit-not-enabled': defineOnNodes(
     notEnabledProblems.problems['guest.unit-not-enabled'],

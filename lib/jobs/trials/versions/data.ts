@@ -8,7 +8,6 @@ import {
   describeLoss,
   type FoundData,
   findEmptyStart,
-  findNewBeginning,
   inspectData,
 } from '../../../cluster/changes/data/inspect.ts'
 import type { Loss } from '../../../cluster/changes/data/types.ts'
@@ -16,7 +15,7 @@ import type { Verdict } from '../../judge/verdict.ts'
 import { defineRecord } from '../../steps/record.ts'
 import type { Step } from '../../steps/types.ts'
 import { refuse } from '../run.ts'
-import { CHECK, KEEP, type TrialRun } from '../types.ts'
+import { KEEP, type TrialRun } from '../types.ts'
 
 const record = defineRecord<{ 'found data': FoundData; 'doubtful data': string }>()
 
@@ -40,19 +39,9 @@ export const requireUsableData = async (
   })
 }
 
-/** It belongs to the step that has seen the services run. A service that has lost its folder writes new settings, and a revert of those would only hide the loss. */
-export const noteNewBeginning = async (
-  { site, guest, step }: TrialRun,
-  services: readonly { name: string }[],
-): Promise<string | undefined> => {
-  const place = await findNewBeginning(site, guest.ref, services)
-  if (place) record.set(step, 'doubtful data', place)
-  return place
-}
-
 /** No check tells a start without that data from one with it, so only the owner can. */
 export const recallDoubtfulData = (saved: Pick<Step, 'savedBy'>): string | undefined =>
-  record.of(saved, KEEP)['doubtful data'] ?? record.of(saved, CHECK)['doubtful data']
+  record.of(saved, KEEP)['doubtful data']
 
 export const judgeData = async (
   { site, guest, step }: TrialRun,

@@ -12,7 +12,12 @@ import {
   inspectElsewhere,
 } from '../../../../lib/cluster/changes/data/inspect.ts'
 import { hasRunSince } from '../../../../lib/cluster/changes/data/listing.ts'
-import { recordData, takeRecord } from '../../../../lib/cluster/changes/data/recorder.ts'
+import { keepVanished } from '../../../../lib/cluster/changes/data/missing.ts'
+import {
+  compareWithRecord,
+  recordData,
+  takeRecord,
+} from '../../../../lib/cluster/changes/data/recorder.ts'
 import { LARGE_DISK } from '../../../../lib/cluster/changes/data/scripts.ts'
 import { createVersionStore } from '../../../../lib/cluster/changes/version-store.ts'
 import { guestScript, nodeMachine } from '../../../../lib/cluster/machine.ts'
@@ -75,7 +80,7 @@ const play = async ({ seed = ':', before = ':', off = ':', after = ':', ...known
     insideOf: () => ({ servers: hasWorked ? [service] : [] }),
   }
   const going = { earliest: at, latest: Date.now(), services: [service.name], failing }
-  return { site, going, inspect: (options) => inspectData(site, machine, going, options) }
+  return { site, going, record, inspect: (options) => inspectData(site, machine, going, options) }
 }
 const describe = (loss) => loss && `${loss.how} ${loss.path.replace('/var/lib/shop/', '')}`
 
@@ -319,6 +324,70 @@ test('a large disk is listed again only after a day', async () => {
   const times = [await noteAfter(hours(2)), await noteAfter(hours(3)), await noteAfter(hours(26))]
   await sh('rm /usr/local/bin/df')
   assert.equal(times, [hours(2), hours(2), hours(26)])
+})
+
+const SHOP = '/var/lib/shop'
+const MANY = 'mkdir -p tables; for n in a b c d e f g h i j k l; do seq 3000 >tables/$n; done'
+const STARTS = [
+  ['has lost the content of its folder', { off: 'rm -r ./*' }, SHOP],
+  ['has a new database of the same size', { off: 'rm shop.db; header 1 1 4 >shop.db' }, SHOP],
+  [
+    'has lost its database beside larger files',
+    { seed: 'seq 99999 >film', off: 'rm shop.db' },
+    SHOP,
+  ],
+  [
+    'has new tables of the same size',
+    { seed: MANY, off: `rm tables/*; ${MANY}; touch -d '1 min' tables/*` },
+    SHOP,
+  ],
+  [
+    'has made a small folder again',
+    { off: 'rm -r /srv/till; mkdir /srv/till; echo Greengage >/srv/till/orders' },
+    '/srv/till',
+  ],
+  ['has written on', { after: 'echo Pear >>journal; header 1 1 5 >shop.db; rm pages/a.txt' }],
+  ['has saved a file by replacing it', { off: 'sed -i s/Damson/Quince/ /srv/till/orders' }],
+  ['has a new release', { off: `rm /opt/shop/README /opt/shop/stock.csv; ${RELEASE}` }],
+  [
+    'has a copy of its data',
+    { off: 'cp -a . /srv/copy; rm -r ./*; cp -a /srv/copy/. .', after: 'header 1 1 5 >shop.db' },
+  ],
+]
+const compare = (record) =>
+  compareWithRecord({ ssh: { exec }, machine }, service, record, Date.now())
+const takeNext = () =>
+  takeRecord({ ssh: { exec }, machine }, service, undefined, { at: Date.now() })
+
+for (const [name, steps, place] of STARTS)
+  test(`a service that ${name} ${place ? 'lacks' : 'has'} its data`, async () => {
+    const { record } = await play(steps)
+    assert.is((await compare(record)).missing?.place, place)
+  })
+
+test('lost data is back with its old files, and not with new ones', async () => {
+  const { record } = await play({
+    off: 'mkdir /srv/aside; mv ./* /srv/aside; header 1 1 4 >shop.db',
+  })
+  const next = { ...(await takeNext()), ...(await compare(record)) }
+  await sh('header 1 1 9 >shop.db; seq 999 >journal')
+  assert.is((await compare(next)).missing?.place, SHOP)
+  await sh('rm ./*; mv /srv/aside/* .')
+  assert.is((await compare(next)).missing, undefined)
+})
+
+test('a folder that two starts in a row have emptied is for scratch files, unless it is all that the service has', async () => {
+  const { record } = await play({ off: 'rm /srv/till/orders' })
+  assert.is((await compare({ ...record, emptied: ['/srv/till'] })).missing, undefined)
+  await sh('rm -r ./*')
+  assert.ok((await compare({ ...record, emptied: [SHOP, '/srv/till'] })).missing)
+})
+
+test('a record keeps a database that is deleted while its service runs, but no files that only pass through', async () => {
+  const { record } = await play({ after: 'rm -r ./* /srv/till/orders' })
+  const next = await takeNext()
+  keepVanished(next, record)
+  assert.equal([`${SHOP}/shop.db` in next.files, '/srv/till/orders' in next.files], [true, false])
 })
 
 test.run()

@@ -5,7 +5,6 @@ import { homedir } from 'node:os'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { minutes } from '../../../../lib/base/clock.ts'
-import { findBegunAnew } from '../../../../lib/cluster/changes/data/compare.ts'
 import { findLostData, listOwnPlaces } from '../../../../lib/cluster/changes/services/moved-data.ts'
 import { listFileChanges } from '../../../../lib/incidents/diagnosis/suspects/file-changes.ts'
 import { requireDataInPlace } from '../../../../lib/jobs/trials/files/data.ts'
@@ -45,35 +44,6 @@ test('what an application has saved and worked with is suspected only by its nam
   assert.ok(suspect(...flows, { error: 'cannot load flows.json' }))
   assert.ok(suspect(...flows, { passedAt: 0 }))
   assert.ok(suspect('/etc/shop/flows.json', '[]', '[1]'))
-})
-
-test('a folder of data that was made again is a new beginning, unless it has its older files', () => {
-  const place = '/var/lib/shop'
-  const list = (writtenAt) => ({ [`${place}/db`]: { bytes: 9, writtenAt } })
-  const find = (bornAt, writtenAt, program = []) =>
-    findBegunAnew(
-      { now: 130, provedNow: 100, places: [place], files: list(50) },
-      { births: { [place]: bornAt }, files: list(writtenAt) },
-      program,
-    )
-  assert.is(find(110, 120), place)
-  assert.not.ok(find(10, 120) ?? find(110, 50) ?? find(0, 120) ?? find(110, 120, [place]))
-})
-
-test('a folder that each start makes is no new beginning, unless it is all that the service has', () => {
-  const [data, work] = ['/var/lib/shop', '/srv/work']
-  const list = (writtenAt) => ({
-    [`${data}/db`]: { bytes: 9, writtenAt: 50 },
-    [`${work}/queue`]: { bytes: 9, writtenAt },
-  })
-  const find = (madeByRun, program = []) =>
-    findBegunAnew(
-      { now: 100, places: [data, work], files: list(50), madeByRun },
-      { births: { [data]: 10, [work]: 110 }, files: list(120) },
-      program,
-    )
-  assert.is(find([work]), undefined)
-  assert.equal([find([]), find([data, work]), find([work], [data])], [work, work, work])
 })
 
 test('a changed line that the error names outranks the line that includes its file', () => {

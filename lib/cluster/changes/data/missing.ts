@@ -1,0 +1,121 @@
+/** Tells from a record and a later listing whether a service runs without the data that it had. Pure. */
+import { dirname } from 'node:path'
+import { isBelow } from '../../../base/sanitize.ts'
+import { BURST, hasLostMost, isGone, listLasting } from './compare.ts'
+import type { DataFile, DataListing, DataRecord, MissingData } from './types.ts'
+
+/** If this folder is newer than a record, the whole disk is a copy, as after a restore. */
+export const SYSTEM_FOLDER = '/etc'
+/** This many lost files are enough to see that the data is back. */
+const MOST_AWAITED = 20
+
+type Files = Record<string, DataFile>
+
+const isCopyOf = (was: DataFile, is: DataFile | undefined): boolean =>
+  is?.bytes === was.bytes && Math.floor(is.writtenAt) === Math.floor(was.writtenAt)
+
+/**
+ * A new store can be as large as the lost one, so only the birth of its files tells them apart. Many programs save a
+ * file by replacing it, but not a database, a folder or many files at once.
+ */
+const listReplaced = (
+  paths: readonly string[],
+  { now, files }: Pick<DataRecord, 'now' | 'files'>,
+  present: DataListing,
+): string[] => {
+  const isNewFolder = (path: string): boolean => (present.births[path] ?? 0) > now
+  const reborn = paths.filter((path) => (present.files[path]?.bornAt ?? 0) > now)
+  const isCopy =
+    paths.every((path) => present.files[path]) &&
+    reborn.some((path) => isCopyOf(files[path]!, present.files[path]))
+  if (isCopy || isNewFolder(SYSTEM_FOLDER)) return []
+  return paths.filter(
+    (path) =>
+      isNewFolder(dirname(path)) ||
+      (reborn.includes(path) && (reborn.length >= BURST || files[path]!.content?.schema)),
+  )
+}
+
+/** Returns the lost files of each place that has lost a database or most of its data. `program` has the places of the code. */
+export const findLosses = (
+  record: Pick<DataRecord, 'now' | 'places' | 'files'>,
+  present: DataListing,
+  program: readonly string[],
+): Map<string, string[]> => {
+  const { files } = record
+  const data = listLasting(files).filter(
+    (path) => files[path]!.isWrittenAtWork || !program.some((place) => isBelow(path, place)),
+  )
+  const isLost = isGone(files, present)
+  const losses = new Map<string, string[]>()
+  for (const place of record.places) {
+    const paths = data.filter((path) => isBelow(path, place))
+    const lost = [...new Set([...paths.filter(isLost), ...listReplaced(paths, record, present)])]
+    if (hasLostMost(lost, paths, files) || lost.some((path) => files[path]!.content?.schema))
+      losses.set(place, lost)
+  }
+  return losses
+}
+
+/** Only files of the former time prove that, because new data grows to any size. */
+const hasReturned = ({ files }: MissingData, present: DataListing): boolean =>
+  Object.entries(files).some(
+    ([path, was]) =>
+      present.files[path]?.identity === was.identity || isCopyOf(was, present.files[path]),
+  )
+
+/** A file that a new beginning has brought again, or that was emptied in place, cannot show a return. */
+const pickAwaited = (lost: readonly string[], files: Files, present: DataListing): Files =>
+  Object.fromEntries(
+    lost
+      .filter((path) => !isCopyOf(files[path]!, present.files[path]))
+      .slice(0, MOST_AWAITED)
+      .map((path) => {
+        const was = files[path]!
+        const isTelling = was.bornAt > 0 && present.files[path]?.identity !== was.identity
+        return [path, isTelling ? was : { ...was, identity: '' }]
+      }),
+  )
+
+/** Compares a service with its newest record, and carries on the loss that this record knows of. `at` is in ms. */
+export const followMissing = (
+  record: DataRecord,
+  present: DataListing,
+  program: readonly string[],
+  at: number,
+): Pick<DataRecord, 'missing' | 'emptied'> => {
+  const known = record.missing?.place ? record.missing : undefined
+  if (known && hasReturned(known, present)) return { missing: undefined, emptied: undefined }
+  const losses = findLosses(record, present, program)
+  const hasOtherData = listLasting(record.files).some(
+    (path) => ![...losses.keys(), ...program].some((place) => isBelow(path, place)),
+  )
+  // A place that two starts in a row have emptied is for scratch files, unless the service has nothing else.
+  const [place, lost] =
+    [...losses].find(([one]) => !hasOtherData || !record.emptied?.includes(one)) ?? []
+  const found = lost && {
+    place,
+    at,
+    files: pickAwaited(lost, record.files, present),
+    isReported: record.missing?.isReported,
+  }
+  return { missing: known?.isReported ? known : (found ?? known), emptied: [...losses.keys()] }
+}
+
+/**
+ * A service may go on for days after its folder or its database was deleted, so a new record of that run keeps the
+ * files of a place that is now empty. A folder through which files only pass is still there, and has no database.
+ */
+export const keepVanished = (record: DataRecord, known: DataRecord): void => {
+  const [was, is] = [listLasting(known.files), listLasting(record.files)]
+  for (const place of known.places) {
+    const paths = was.filter((path) => isBelow(path, place))
+    const isStore =
+      paths.length === was.length || paths.some((path) => known.files[path]!.content?.schema)
+    const isThere = record.places.some((one) => isBelow(place, one))
+    if (paths.length === 0 || is.some((path) => isBelow(path, place)) || (isThere && !isStore))
+      continue
+    if (!isThere) record.places.push(place)
+    for (const path of paths) record.files[path] = known.files[path]!
+  }
+}

@@ -1,0 +1,135 @@
+/** A service that has begun anew passes its checks, so the end of its outage waits for a look at its data. */
+import { type Clock, minutes, seconds } from '../../../base/clock.ts'
+import { type Machine, machineKey } from '../../machine.ts'
+import type { Ssh } from '../../ssh/ssh.ts'
+import type { ServiceState, Survey } from '../services/types.ts'
+import type { VersionStore } from '../version-store.ts'
+import { dropBelow } from './listing.ts'
+import { compareWithRecord } from './recorder.ts'
+import type { DataRecord, DataRecords } from './types.ts'
+
+/** `since` is the beginning of the outage (ms), and `backSince` its end (monotonic ms). */
+export type Recovery = {
+  machine: Machine
+  services: readonly string[]
+  since: number
+  backSince: number
+}
+
+/** `place` is undefined if the data could not be listed. */
+export type LackingService = { name: string; place: string | undefined }
+
+/** Each `key` is that of a machine. */
+export type DataProof = {
+  /** Tells whether one of these services has data that Jarvis knows of. */
+  knowsData(key: string, services: readonly string[]): boolean
+  /** Starts the comparison, and returns true once it has ended. Its findings are in `listLacking`. */
+  hasCompared(recovery: Recovery): boolean
+  listLacking(key: string): readonly LackingService[]
+  /** The owner has looked at the data of the service. */
+  accept(key: string, service: string): void
+  /** Call it when the records of the machine have changed. */
+  forget(key: string): void
+}
+
+type Options = {
+  clock: Pick<Clock, 'now' | 'monotonic'>
+  ssh: Pick<Ssh, 'exec'>
+  versions: Pick<VersionStore, 'dataOf' | 'saveData'>
+  surveyOf(key: string): Survey | undefined
+  /** Runs the work after all other work on the records of the machine. It never rejects. */
+  enqueue(key: string, work: () => Promise<void>): Promise<void>
+}
+
+const RETRIES_MS = seconds(30)
+/** If the data cannot be listed for this long, the owner is asked to look. */
+const GIVES_UP_MS = minutes(3)
+/** An outage is seen up to this long after its service has started without its data. */
+const SEEN_LATE_MS = minutes(2)
+
+type Attempt = { backSince: number; dueAt: number; hasEnded?: true }
+
+const hasData = (record: DataRecord | undefined): boolean =>
+  record !== undefined && (record.missing !== undefined || Object.keys(record.files).length > 0)
+
+export const createDataProof = ({
+  clock,
+  ssh,
+  versions,
+  surveyOf,
+  enqueue,
+}: Options): DataProof => {
+  const attempts = new Map<string, Attempt>()
+  const lacking = new Map<string, LackingService[]>()
+
+  const update = (key: string, name: string, change: (record: DataRecord) => DataRecord): void => {
+    const all: DataRecords = versions.dataOf(key)
+    const [newest, ...older] = all[name] ?? []
+    if (newest) versions.saveData(key, { ...all, [name]: [change(newest), ...older] })
+    lacking.delete(key)
+  }
+
+  /** Returns false if it has to be tried again. */
+  const compare = async (service: ServiceState, recovery: Recovery): Promise<boolean> => {
+    const { machine, since, backSince } = recovery
+    const [key, at] = [machineKey(machine), clock.now()]
+    const [record] = versions.dataOf(key)[service.name] ?? []
+    if (!hasData(record)) return true
+    const found = await compareWithRecord({ ssh, machine }, service, record!, at).catch(
+      () => undefined,
+    )
+    const missing = found ? found.missing : record!.missing
+    const counts = missing && (missing.isReported || missing.at >= since - SEEN_LATE_MS)
+    const isUnlisted = !counts && (!found || found.isPartial)
+    if (isUnlisted && clock.monotonic() - backSince < GIVES_UP_MS) return false
+    const told = counts ? missing : isUnlisted ? { at, files: {} } : undefined
+    update(key, service.name, (one) => ({
+      ...one,
+      missing: told ? { ...told, isReported: true } : missing,
+    }))
+    return true
+  }
+
+  return {
+    knowsData(key, services) {
+      const all = versions.dataOf(key)
+      return services.some((name) => hasData(all[name]?.[0]))
+    },
+    hasCompared(recovery) {
+      const { services, backSince } = recovery
+      const key = machineKey(recovery.machine)
+      const id = [key, ...services].join()
+      // One comparison serves all outages that had ended before it was asked for.
+      if ((attempts.get(id)?.backSince ?? -Infinity) < backSince)
+        attempts.set(id, { backSince, dueAt: -Infinity })
+      const attempt = attempts.get(id)!
+      if (attempt.hasEnded || clock.monotonic() < attempt.dueAt) return attempt.hasEnded === true
+      attempt.dueAt = Infinity
+      void enqueue(key, async () => {
+        const results = []
+        for (const service of surveyOf(key)?.services ?? [])
+          if (services.includes(service.name)) results.push(await compare(service, recovery))
+        if (results.every(Boolean)) attempt.hasEnded = true
+      }).then(() => {
+        attempt.dueAt = clock.monotonic() + RETRIES_MS
+      })
+      return false
+    },
+    listLacking(key) {
+      if (!lacking.has(key))
+        lacking.set(
+          key,
+          Object.entries(versions.dataOf(key)).flatMap(([name, [record]]) =>
+            record?.missing?.isReported ? { name, place: record.missing.place } : [],
+          ),
+        )
+      return lacking.get(key)!
+    },
+    accept: (key, service) =>
+      update(key, service, ({ missing, ...record }) =>
+        // A record from before the loss would lead to the same finding again.
+        missing?.place && record.at < missing.at ? dropBelow(record, [missing.place]) : record,
+      ),
+    forget: (key) => void lacking.delete(key),
+  }
+}

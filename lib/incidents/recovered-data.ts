@@ -1,0 +1,61 @@
+/** Keeps the incident of an outage from ending until its services are seen to have their data. */
+import { isKeyOf } from '../base/keys.ts'
+import { isServiceOutage } from '../base/sentences/problem.ts'
+import { splitKey } from '../base/sites.ts'
+import { findByCheck, findByService } from '../cluster/applications/find.ts'
+import { findMachine } from '../cluster/state/machines.ts'
+import { failedServiceOf } from './problems/failed-service.ts'
+import type { Problem } from './problems/problems.ts'
+import { identityOf, type SiteWatch } from './site-watch.ts'
+import type { Tracked } from './track.ts'
+
+const nameKind = (key: string): Problem['kind'] =>
+  isKeyOf('node', key) ? 'node.data-missing' : 'guest.data-missing'
+
+export const isAboutData = ({ kind, object }: Pick<Problem, 'kind' | 'object'>): boolean =>
+  kind === nameKind(splitKey(object).key)
+
+/** Returns the services of the failed applications and of what they have failed for, by the key of their machine. */
+const listServices = (problem: Problem, watch: SiteWatch): Map<string, string[]> => {
+  const all = new Map<string, string[]>()
+  const add = (key: string, services: readonly { name: string }[] = []): void =>
+    void all.set(
+      key,
+      [...new Set([...(all.get(key) ?? []), ...services.map(({ name }) => name)])].sort(),
+    )
+  const own = splitKey(problem.object).key
+  const applicationsOf = (key: string) => watch.diagnosis?.applicationsOf?.(key)
+  for (const part of [problem, ...(problem.parts ?? []).map((one) => one.problem)]) {
+    const failed = failedServiceOf(identityOf(part))
+    if (failed) add(own, findByService(applicationsOf(own), failed)?.services ?? [failed])
+    for (const check of part.outage?.checks ?? [])
+      add(own, findByCheck(applicationsOf(own), check)?.services)
+    for (const { errorIn } of part.outage?.diagnoses ?? [])
+      if (errorIn) add(errorIn.machine, [errorIn.service])
+  }
+  return all
+}
+
+/** `successor` is the id of the problem with which the incident goes on. Undefined: nothing is in the way of its end. */
+export const judgeRecoveredData = (
+  { problem, phase, phaseSince, since }: Tracked,
+  watch: SiteWatch,
+): { successor?: string } | undefined => {
+  const proof = watch.diagnosis?.changes?.surveyor?.data
+  if (!proof || !isServiceOutage(problem)) return undefined
+  let isPending = false
+  for (const [key, services] of listServices(problem, watch)) {
+    const machine = findMachine(watch.snapshot(), key)
+    if (!machine || !watch.inside?.(key) || !proof.knowsData(key, services)) continue
+    if (
+      phase !== 'clearing' ||
+      !proof.hasCompared({ machine, services, since, backSince: phaseSince })
+    ) {
+      isPending = true
+      continue
+    }
+    const lacking = proof.listLacking(key).find(({ name }) => services.includes(name))
+    if (lacking) return { successor: `${nameKind(key)} ${key} ${lacking.name}` }
+  }
+  return isPending ? {} : undefined
+}
