@@ -101,8 +101,11 @@ export type Incidents = {
   acceptOff(id: number, by: string): boolean
   /** A person says that its object was removed on purpose. Returns false while Jarvis still sees that. */
   acceptRemoval(id: number, by: string, said?: string): boolean
-  /** Somebody says that an application is broken, or still is. Its incident stays open until `reportWorking`. */
-  reportBroken(site: SiteId, report: Omit<BrokenReport, 'at'>): void
+  /**
+   * Somebody says that an application is broken, or still is. Returns its incident, which stays open until
+   * `reportWorking`. A new report that gets no incident is not kept.
+   */
+  reportBroken(site: SiteId, report: Omit<BrokenReport, 'at'>): Incident | undefined
   /** Returns the incident, which stays open if a part is seen to fail. Undefined if nobody has reported the application. */
   reportWorking(application: string, by: string): Incident | undefined
   /** The open incident of an application that is reported as broken. */
@@ -592,6 +595,14 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
         reload(open.id)
       }
       checkSite(watch)
+      const incident = findReported(report.application)
+      if (!incident && !known) watch.reports.set(report.application, undefined)
+      if (incident?.state === 'dismissed') {
+        store.acknowledge(incident.id, undefined)
+        note(incident.id, 'It was reported again.', report.by)
+        reload(incident.id)
+      }
+      return findReported(report.application)
     },
     reportWorking(application, by) {
       const open = findReported(application)

@@ -30,8 +30,7 @@ export const reportBroken = (
   const open = incidents.findReported(id)
   const job = open && runbooks.jobOf(open.id)
   const stillBrokenAfter = job?.state === 'running' ? undefined : job?.id
-  incidents.reportBroken(site, { application: id, machine, by, stillBrokenAfter })
-  const incident = incidents.findReported(id)
+  const incident = incidents.reportBroken(site, { application: id, machine, by, stillBrokenAfter })
   if (!incident)
     throw new AppError('conflict', `Another incident already explains why ${harmless(name)} fails.`)
   const look = sites.find(site)?.insides?.look(machine) ?? Promise.resolve()

@@ -4,6 +4,7 @@ import { writeFile } from '../../../lab/world/files.ts'
 import { restartUnit } from '../../../lab/world/insides.ts'
 import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
 import { paths } from '../../../lib/base/urls.ts'
+import { createBrokenReports } from '../../../lib/incidents/broken-reports.ts'
 import { CONFIG } from '../../support/away-stage.ts'
 import { desk, said } from '../../support/chat.ts'
 import { openChecked } from '../../support/checked-stage.ts'
@@ -161,6 +162,22 @@ test('a step that was declined for a report does not keep a frozen service from 
   await until(() => stage.jobs.open().length === 0)
   unit().conduct = { answers: 'silent', isFrozen: true }
   await until(() => actions().includes('guest_unit_restart'), minutes(10))
+})
+
+test('a report that opens no incident is not kept for later', async () => {
+  const { stage, id } = await openApp(/^Immich$/, [])
+  const { site } = stage.applications.list().find((one) => one.id === id)
+  const report = { application: id, machine: 'guest/302', by: 'alice' }
+  assert.is(stage.incidents.reportBroken(site, report), undefined)
+  assert.equal(createBrokenReports(stage.db, site).all(), [])
+})
+
+test('a new report takes back the acknowledgement of its incident', async () => {
+  const { stage, alice, id, press, incident } = await openApp(/^Immich$/, [])
+  await press('It is broken')
+  stage.incidents.dismiss(incident().id, 'alice')
+  await alice.post(paths.appAction(id, 'broken'))
+  assert.is(incident().state, 'open')
 })
 
 test('the chat and curl report it too, but a viewer does not', async () => {
