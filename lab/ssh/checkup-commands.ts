@@ -25,9 +25,9 @@ const checkup = ([depth]: string[], place: Place, world: World): Answer => {
   const { uptime } = figuresOf(place, world)
   const said = [`system ${uptime < BOOTED_S ? 'starting' : 'running'} ${uptime}`]
   for (const { name, running, enabled, isHanging, hasCrashed } of node.services) {
-    const off = `${hasCrashed && name === 'pvescheduler' ? 'ended' : 'inactive'} - 0:-`
-    const state = running ? `active ${isHanging ? 'T' : 'S'} 900:${world.now()}` : off
+    const state = running ? `active ${isHanging ? 'T' : 'S'} 900:${world.now()}` : 'inactive - 0:-'
     said.push(`unit ${name} ${state} ${enabled ? 'enabled' : 'disabled'}`)
+    if (hasCrashed && !running && name === 'pvescheduler') said.push(`ended ${name}`)
   }
   said.push(...describePmxcfs(node, world))
   const hostName = systemOf(node).data?.files?.['/etc/hostname']?.text.trim() ?? node.name

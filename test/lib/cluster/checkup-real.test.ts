@@ -43,6 +43,12 @@ test('a pvescheduler that has ended is told from one that was stopped', async ()
   }
   assert.equal(await findEnded('systemctl stop pvescheduler'), ['stopped undefined'])
   assert.equal(await findEnded('systemctl kill pvescheduler'), ['stopped true'])
+  assert.equal(await findEnded('systemctl kill -s KILL pvescheduler'), ['failed true'])
+  await sh(`cd /etc/systemd/system; mkdir pvescheduler.service.d
+printf '[Service]\\nExecStop=sleep infinity\\nTimeoutStopSec=100ms\\n' >pvescheduler.service.d/slow.conf
+systemctl daemon-reload`)
+  assert.equal(await findEnded('systemctl stop pvescheduler'), ['failed undefined'])
+  await sh('rm -r /etc/systemd/system/pvescheduler.service.d; systemctl daemon-reload')
 })
 
 test('a daemon that fails at each start has failed, although systemd keeps trying', async () => {

@@ -66,13 +66,13 @@ const findLogLine = (output: string, unit: string): string | undefined => {
 const judgeUnit = (output: string, unit: string, standsStill: StandsStill): ProxmoxFault[] => {
   const row = new RegExp(`^unit ${unit} (\\S+) (\\S+) (\\S+) (\\S*)$`, 'm').exec(output)
   const [, state, process, beat = '', enabled] = row ?? []
+  const end = output.includes(`\nended ${unit}\n`) && { hasEnded: true as const }
   if (state === 'failed') {
     const cannotLoad = new RegExp(`^log ${unit} BEGIN failed`, 'm').test(output) || undefined
-    return [{ cause: 'failed', subject: unit, line: findLogLine(output, unit), cannotLoad }]
+    return [{ cause: 'failed', subject: unit, line: findLogLine(output, unit), cannotLoad, ...end }]
   }
-  if (state === 'inactive' && enabled === 'enabled') return [{ cause: 'stopped', subject: unit }]
-  if (state === 'ended' && enabled === 'enabled')
-    return [{ cause: 'stopped', subject: unit, hasEnded: true }]
+  if (state === 'inactive' && enabled === 'enabled')
+    return [{ cause: 'stopped', subject: unit, ...end }]
   if (state !== 'active') return []
   const hangs = standsStill(unit, beat) || process === 'T' || output.includes(`\nhangs ${unit}\n`)
   // pveproxy stays active while each of its workers dies.

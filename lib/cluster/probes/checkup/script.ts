@@ -78,21 +78,22 @@ read_log() { of=$1; shift; journalctl -b -q --no-pager -o cat "$@" "_SYSTEMD_UNI
 log() { read_log "$@" -n 12 | cut -c 1-300 | sed "s/^/log $1 /"; }
 ${LIST_DAMAGED}
 systemctl show -p Id,LoadState,ActiveState,UnitFileState,MainPID,Job,NRestarts,ExecMainExitTimestampMonotonic,ActiveExitTimestampMonotonic pve-cluster corosync ${NODE_UNITS.join(' ')} |
-  awk -F= 'function put(  state, ended) {
+  awk -F= 'function put(  state, ended, by_itself) {
       state = v["Job"] ? "changing" : v["ActiveState"]
       if (v["ActiveState"] == "activating" && v["NRestarts"] > 1) state = "failed"
       ended = v["ExecMainExitTimestampMonotonic"] + 0
-      if (v["Id"] == "pvescheduler" && state == "inactive" && ended && ended <= v["ActiveExitTimestampMonotonic"] + 0) state = "ended"
-      if (v["LoadState"] == "loaded") print v["Id"], state, v["MainPID"], v["UnitFileState"]
+      by_itself = v["Id"] == "pvescheduler" && ended && ended <= v["ActiveExitTimestampMonotonic"] + 0
+      if (v["LoadState"] == "loaded") print v["Id"], state, by_itself, v["MainPID"], v["UnitFileState"]
       split("", v)
     }
     NF { sub(/\.service$/, ""); v[$1] = $2; next } { put() } END { put() }' |
-  while read -r unit active pid enabled; do
+  while read -r unit active by_itself pid enabled; do
     process=- switches=-
     [ ! -e "/proc/$pid/status" ] || while read -r field value _; do
       case $field in State:) process=$value ;; voluntary_ctxt_switches:) switches=$value ;; esac
     done <"/proc/$pid/status"
     echo "unit $unit $active $process $pid:$switches $enabled"
+    [ "$by_itself" = 0 ] || echo "ended $unit"
     [ "$active" = active ] || { [ "$unit" = corosync ] && [ ! -e /etc/corosync/corosync.conf ]; } || log "$unit"
     [ "$active" != failed ] || list_damaged "$unit"
   done

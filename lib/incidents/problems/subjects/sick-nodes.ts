@@ -192,14 +192,11 @@ const sick: ProblemRule = {
 const listDeadUnits = ({ proxmoxFaults = [] }: Finding): ProxmoxFault[] =>
   proxmoxFaults.filter(({ cause }) => cause in STATES)
 
-/** No backup runs without it, and its start interrupts nothing. */
+/** No backup runs without it, and its start interrupts nothing. `failed` proves no crash, because a stop that times out ends so too. */
 const lacksOnlyScheduler = ({ proxmoxFaults = [], waitingGuests = [] }: Finding): boolean =>
   waitingGuests.length === 0 &&
   proxmoxFaults.length === 1 &&
-  proxmoxFaults.every(
-    ({ subject, cause, hasEnded }) =>
-      subject === 'pvescheduler' && (hasEnded || cause === 'failed'),
-  )
+  proxmoxFaults.every(({ subject, hasEnded }) => subject === 'pvescheduler' && hasEnded)
 
 const startProxmox: Repair = {
   name: 'start-proxmox',
