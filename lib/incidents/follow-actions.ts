@@ -7,8 +7,7 @@ import { repeatsCommand } from '../base/hidden-commands.ts'
 import { isKeyOf } from '../base/keys.ts'
 import type { ActionFacts, ActionProgress } from '../base/sentences/facts.ts'
 import { splitKey } from '../base/sites.ts'
-import { isListedIn } from './diagnosis/evidence/groups.ts'
-import { type Fault, isOfOtherApplication, listFailing } from './other-application.ts'
+import { isOfOtherApplication } from './other-application.ts'
 import type { Scene } from './problems/types.ts'
 import type { Recorder } from './recorder.ts'
 import { isRelated } from './related-actions.ts'
@@ -29,11 +28,6 @@ type Options = {
 const MOST_ENDED = 10
 const OUTCOMES = { done: 'done', failed: 'failed', cancelled: 'stopped' } as const
 
-const toFault = (incident: Incident): Fault => ({
-  ...identityOf({ ...incident, id: incident.problem }),
-  outage: incident.outage,
-})
-
 /** Returns the functions that stop listening. */
 export const followActions = ({
   bus,
@@ -43,20 +37,6 @@ export const followActions = ({
   runningToolsOf,
   backupServers,
 }: Options): (() => void)[] => {
-  /** A service that flaps passes its checks anyway, so only a remedy that has run to its end counts for it. */
-  const endFlapping = (incidents: readonly number[], outcome: ActionProgress): void => {
-    if (outcome !== 'done' && outcome !== 'warnings') return
-    for (const incident of recorder.active().values()) {
-      const watch = incidents.includes(incident.id) ? watchOf(incident.object) : undefined
-      if (!watch) continue
-      const applications = watch.diagnosis?.applicationsOf?.(splitKey(incident.object).key) ?? []
-      const ofParts = listFailing(applications, toFault(incident)).flatMap(({ checks }) => checks)
-      for (const state of watch.checks?.() ?? [])
-        if (isListedIn(incident, state) || ofParts.includes(state.check.name))
-          watch.endFlapping?.(state.check.name)
-    }
-  }
-
   const follow = (
     action: Events['action.started'],
     outcome: ActionProgress,
@@ -73,14 +53,18 @@ export const followActions = ({
       // The faults of a node, such as those of Proxmox and of an application, seldom share their repair.
       if (isKeyOf('node', key) && isOfOtherRepair(incident)) return true
       const applications = watchOf(target)?.diagnosis?.applicationsOf?.(key) ?? []
+      const fault = {
+        ...identityOf({ ...incident, id: incident.problem }),
+        outage: incident.outage,
+      }
       // The service that these tools name is a whole application.
       if (tool === 'application_restart' || tool === 'application_stop')
-        return isOfOtherApplication(applications, toFault(incident), service)
+        return isOfOtherApplication(applications, fault, service)
       const own = service && serviceOf(incident)
       return Boolean(own) && own !== service && own !== `${service}.service`
     }
     const phrase = publicPhrase({ tool, label, target, args: { unit: service, ...action.variant } })
-    const remedied = recorder.follow(
+    recorder.follow(
       { id, tool, target, name: publicName(tool, label), phrase, by, outcome, job, isInDoubt },
       (incident) => {
         const watch = watchOf(incident.object)
@@ -98,13 +82,11 @@ export const followActions = ({
       isOfOtherService,
       isOfOtherRepair,
     )
-    if (!isInDoubt) endFlapping(remedied, outcome)
   }
 
   /** A short job ends before the action that has started it. */
   let endedJobs: Events['job.ended'][] = []
-  const followJob = (job: Events['job.ended']): void =>
-    endFlapping(recorder.followJob(job, OUTCOMES[job.state]), OUTCOMES[job.state])
+  const followJob = (job: Events['job.ended']): void => recorder.followJob(job, OUTCOMES[job.state])
   const onJobEnd = (job: Events['job.ended']): void => {
     endedJobs = [...endedJobs.slice(-MOST_ENDED), job]
     followJob(job)

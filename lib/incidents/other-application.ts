@@ -4,7 +4,7 @@ import type { Application } from '../cluster/applications/types.ts'
 import { failedServiceOf } from './problems/failed-service.ts'
 import type { Problem } from './problems/problems.ts'
 
-export type Fault = Pick<Problem, 'kind' | 'detail' | 'outage'>
+type Fault = Pick<Problem, 'kind' | 'detail' | 'outage'>
 
 /** The list is empty for a problem of the whole machine. */
 export const listFailing = (applications: readonly Application[], fault: Fault): Application[] => {

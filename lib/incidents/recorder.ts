@@ -43,15 +43,15 @@ export type Recorder = {
   handOver(incident: Incident, problem: Problem): void
   /** Ends incidents that nobody looks at any more. No event tells that they are resolved. */
   endAll(which: Filter, cause: EndCause): void
-  /** Adds the start or the end of an action to the incidents of its target, and to related ones. Returns the ids of those that it may end. */
+  /** Adds the start or the end of an action to the incidents of its target, and to related ones. */
   follow(
     action: FollowedAction,
     isRelated: Filter,
     isOfOtherService: Filter,
     isOfOtherRepair: Filter,
-  ): number[]
-  /** The end of a job is the true end of the action that has started it. Returns the ids of the incidents that it may end. */
-  followJob(job: Events['job.ended'], outcome: ActionProgress): number[]
+  ): void
+  /** The end of a job is the true end of the action that has started it. */
+  followJob(job: Events['job.ended'], outcome: ActionProgress): void
   /** Names who repaired it, where no action on its object tells. Before or after its end. */
   credit(id: number, cause: EndCause): void
   /** Reads an incident again after a change. */
@@ -362,13 +362,10 @@ export const createRecorder = (options: Options): Recorder => {
           )
         reload(id)
       }
-      return [...found].flatMap(([id, isRemedy]) => (isRemedy ? id : []))
     },
     followJob({ id: job, result, isPlain }, outcome) {
-      const entries = [...store.entriesOfJob(job)]
-      for (const [id, { who, action }] of entries)
+      for (const [id, { who, action }] of store.entriesOfJob(job))
         if (action) logAction(id, who, { ...action, outcome, result: isPlain ? undefined : result })
-      return entries.flatMap(([id, { action }]) => (action?.isRemedy ? id : []))
     },
     credit,
     reload,

@@ -43,8 +43,6 @@ export type WatchedSite = {
   checks?(): Scene['checks']
   /** The present outage of this check is no sign of flapping. */
   excuseOutage?(check: string): void
-  /** The service of this check was repaired. */
-  endFlapping?(check: string): void
   checkNames?: Scene['checkNames']
   restoreTests?(): Scene['restoreTests']
   openEnvironments?(): Scene['openEnvironments']

@@ -28,7 +28,8 @@ const judgeRepair = (job: Job, standing: Standing | undefined): JobVerdict => {
   if (standing && !standing.isPresent && standing.incident.end?.cause.is !== 'moot')
     return { sign: 'proven', text: tellRecovery(standing.incident) }
   const { isPreparation, fault } = inputOf(job)
-  if (isPreparation || fault?.reason === 'reported-broken') return { sign: 'attention', text }
+  if (isPreparation || fault?.reason === 'reported-broken' || fault?.reason === 'flapping')
+    return { sign: 'attention', text }
   return {
     sign: 'attention',
     text: 'All steps have run, but Jarvis has not seen the problem end.',

@@ -91,7 +91,10 @@ export const createAttempts = ({ jobs, tools }: Options) => {
         const isOfSamePart =
           input.incident === incident?.id && !isOfOtherService(input.fault, findFault(problem))
         const judged = input.problem === problem.id || isOfSamePart ? judge(job) : undefined
-        const isOfThisOutage = input.incident === incident?.id && input.times === incident.times
+        // The incident of a service that flaps stays open, so its next outage counts as its return.
+        const hasFlapped = judged === 'done' && job.endedAt! < (problem.outage?.flappedAt ?? 0)
+        const isOfThisOutage =
+          input.incident === incident?.id && input.times === incident.times && !hasFlapped
         const isDenied = isOfThisOutage && job.id <= (problem.outage?.stillBrokenAfter ?? 0)
         const result = isDenied && (judged === 'done' || judged === 'unsure') ? 'persists' : judged
         if (!isOfThisOutage && isNewFault(input.fault, findFault(problem))) return []

@@ -134,6 +134,7 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<Input> => 
         return goOn()
       if (input.fault?.reason === 'reported-broken')
         return 'Only you can tell whether it has helped.'
+      if (input.fault?.reason === 'flapping') return 'Only time will tell whether it has helped.'
       // The facts of a node are read only every few minutes.
       const ofNode =
         input.startsJob && isKeyOf('node', input.object) && incidents.find(input.incident)

@@ -333,9 +333,18 @@ const recallPromise = (
   return `Unless you answer, Jarvis will revert the change at ${time}.`
 }
 
+/** A service that flaps passes its checks anyway, so only time shows whether a step has helped. */
+const wordWait = ({ attempts, job }: Course, { problem }: Occasion): NextStep | undefined => {
+  const done = attempts.find(({ result, isOfThisOutage }) => result === 'done' && isOfThisOutage)
+  if (job || !done || problem.outage?.flapsSince === undefined) return undefined
+  return {
+    text: `Jarvis ${sayJob(done.job, 'past')}. It now waits to see whether the service stays up for longer than before.`,
+  }
+}
+
 export const describeCourse = (course: Course, occasion: Occasion): NextStep => {
   const tried = describeAttempts(course, occasion)
-  const usual = wordCourse(course, occasion, tried)
+  const usual = wordWait(course, occasion) ?? wordCourse(course, occasion, tried)
   const step = isReported(occasion.problem) ? wordReport(usual, course, occasion) : usual
   offerRoom(step, course, occasion)
   if (isKeyOf('node', occasion.problem.object) && isServiceOutage(occasion.problem))

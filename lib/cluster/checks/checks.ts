@@ -77,8 +77,6 @@ export type Checks = {
   afterAction(machine: string): void
   /** The present outage of this check is no sign of flapping. */
   excuseOutage(name: string): void
-  /** Its service was repaired, so it flaps again only after one more outage. */
-  endFlapping(name: string): void
   tokenOf(name: string): string | undefined
   /** It also accepts a URL from before a restore, which cannot be shown any more. */
   hasFormerToken(name: string): boolean
@@ -481,7 +479,6 @@ export const createChecks = (options: ChecksOptions): Checks => {
     runNow: (name) => watchOf(name).runNow(),
     attempt: options.run,
     excuseOutage: (name) => watches.get(idOf(name))?.excuseOutage(),
-    endFlapping: (name) => watches.get(idOf(name))?.endFlapping(),
     afterAction(machine) {
       for (const watch of all().filter(({ check }) => machineOf(check) === machine)) {
         watch.expectChange()

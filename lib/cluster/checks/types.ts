@@ -140,6 +140,8 @@ export type CheckState = Pick<
   isFlapping: boolean
   /** While it flaps: when the first of its last short outages began. */
   flapsSince?: number | undefined
+  /** When the last of its short outages began. */
+  flappedAt?: number | undefined
   /** With a schedule: the run whose call is awaited. */
   dueAt?: number | undefined
   /** Another guest has its VMID now. */

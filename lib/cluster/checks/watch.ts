@@ -131,6 +131,7 @@ export const createWatch = (options: Options) => {
       last,
       isFlapping: flapsSince !== undefined,
       flapsSince,
+      flappedAt: flaps.at(-1)?.from,
       isRetrying: isRetrying(),
       isInMaintenance,
       isOfEarlierGuest,
@@ -343,11 +344,6 @@ export const createWatch = (options: Options) => {
     /** Somebody has acted on its guest, so what follows is no flapping. */
     expectChange(): void {
       sinceActionMs = stopwatch(clock, clock.now())
-    },
-    /** Its service was repaired. One more outage shows that this has not helped. */
-    endFlapping(): void {
-      flaps = flaps.slice(1 - FLAPS.count)
-      if (state.isFlapping) void runNow()
     },
     excuseOutage(): void {
       isOutageExcused = status === 'down'

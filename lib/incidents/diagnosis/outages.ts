@@ -91,6 +91,7 @@ export const recordFlapping = (states: readonly CheckState[], scene: OutageScene
     diagnoses: service ? [{ reason: 'flapping', cause: 'unknown', service }] : [],
     restraint: outage.restraint ?? 'flapping',
     flapsSince: evidence.state.flapsSince,
+    flappedAt: Math.max(...states.map(({ flappedAt = 0 }) => flappedAt)),
   }
 }
 

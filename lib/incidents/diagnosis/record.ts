@@ -199,8 +199,9 @@ export type Outage = {
   isStarved?: boolean | undefined
   /** Its container has no restart policy, so it may be a job that must not run again and again. */
   lacksPolicy?: boolean | undefined
-  /** Of a service that flaps: when the first of its short outages began. */
+  /** Of a service that flaps: when the first of its short outages began, and when the last did. */
   flapsSince?: number | undefined
+  flappedAt?: number | undefined
   /** Of an application that is reported as broken: the id of the last repair that is said not to have helped. */
   stillBrokenAfter?: number | undefined
 }

@@ -96,7 +96,6 @@ const watchSite = (watched: Watched, site: Site, onStop: OnStop): WatchedSite =>
     diagnosis: openDiagnosis(watched, site, onStop),
     checks: () => checksIn(watched, site),
     excuseOutage: watched.checks.excuseOutage,
-    endFlapping: watched.checks.endFlapping,
     checkNames: () => new Set(watched.checks.list().map(({ check }) => check.name.toLowerCase())),
     restoreTests: () => records.tests.latest(id),
     openEnvironments: () => (site === watched.sites.home ? listOpenEnvironments(db, site) : []),

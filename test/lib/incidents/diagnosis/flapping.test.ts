@@ -62,6 +62,31 @@ test('the revert is made although the service works between its outages', async 
   assert.is(stage.jobs.latestOn('runbook')[0].state, 'done')
 })
 
+test('after a restart, it is resolved only once it has outlasted its relapses', async () => {
+  const { stage, alice, restart, step, until, subjects, alerts, outages } = await openHome()
+  const press = async () => {
+    await alice.post(step().button.path)
+    await stage.pass(seconds(10))
+    for (const { id } of stage.safety.approvals.waiting()) await approveIn(stage, alice, id)
+    await until(() => stage.jobs.open().length === 0)
+    assert.is(stage.jobs.latestOn('runbook')[0].state, 'done')
+  }
+  for (const _ of [1, 2, 3]) await restart({ hasCrashed: true })
+  const [{ incident }] = outages()
+  await press()
+  assert.match(step().text, 'Jarvis restarted homeassistant.service. It now waits')
+  await restart({ hasCrashed: true })
+  assert.not.match(subjects().join(), 'Resolved')
+  assert.is(outages()[0].incident, incident)
+  assert.match(step().text, 'The problem is back after restarting')
+  await press()
+  await stage.pass(minutes(20))
+  assert.not.match(subjects().join(), 'Resolved')
+  assert.is(stage.incidents.find(incident).endedAt, undefined)
+  await until(() => subjects().at(-1) === 'Resolved: home is back', minutes(20))
+  assert.match(alerts().at(-1).text, 'alice restarted homeassistant.service')
+})
+
 test('an action that cannot have helped resolves nothing', async () => {
   const { stage, restart, subjects } = await openHome()
   for (const _ of [1, 2, 3]) await restart({ hasCrashed: true })
@@ -85,7 +110,7 @@ test('restarts on request do not count', async () => {
   assert.equal(subjects(), [])
 })
 
-test('Core of Home Assistant OS gets a restart, and one more outage brings its incident back', async () => {
+test('Core of Home Assistant OS gets a restart, and one more outage shows that it has not helped', async () => {
   const prepare = (world) => installHomeAssistant(world, 'app')
   const { stage, add, alice, step, outages, until } = await openChecked(open, [], { prepare })
   await add('Home Assistant', 103, 8123, { everySeconds: 20 })
@@ -107,7 +132,7 @@ test('Core of Home Assistant OS gets a restart, and one more outage brings its i
   await alice.post(step().button.path)
   await until(() => stage.safety.approvals.waiting().length > 0)
   await approveIn(stage, alice, stage.safety.approvals.waiting()[0].id)
-  await until(() => stage.incidents.find(incident).endedAt)
+  await until(() => stage.jobs.open().length === 0)
   await vanish()
   assert.is(outages()[0].incident, incident)
   assert.match(step().text, 'The problem is back after restarting')
