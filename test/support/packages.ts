@@ -77,7 +77,11 @@ const needs: Need[] = [
     wantedBy: /test\/lib\/cluster\/real-agent/,
     after: 'systemctl mask --now qemu-guest-agent',
   },
-  { path: '/bin/ip', pack: 'iproute2', wantedBy: /wake-on-lan\/real|(baseline|rules)-real/ },
+  {
+    path: '/bin/ip',
+    pack: 'iproute2',
+    wantedBy: /wake-on-lan\/real|(baseline|baseline-sources|rules)-real/,
+  },
   {
     path: '/usr/sbin/nginx',
     pack: 'nginx-light',
@@ -109,7 +113,7 @@ const needs: Need[] = [
     wantedBy:
       /test\/(docs|docker\/run|lib\/cluster\/checks\/beside-curl|lib\/jobs\/updates\/images-real)|ha-cli/,
   },
-  { path: '/bin/busybox', pack: 'busybox', wantedBy: /ha-cli|versions\/filter/ },
+  { path: '/bin/busybox', pack: 'busybox', wantedBy: /ha-cli|versions\/filter|baseline-sources/ },
   // certutil, with which Chromium is told whom to trust.
   { path: '/usr/bin/certutil', pack: 'libnss3-tools', wantedBy: /test\/browser\/https/ },
   {

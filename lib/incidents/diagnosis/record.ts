@@ -113,7 +113,12 @@ export type Suspect = {
   isCause?: boolean | undefined
   kind: Change['kind'] | 'update' | 'difference'
   /** Only the baseline has shown it, so it has no `changes`. All `paths` go back together. */
-  difference?: (Pick<FileDifference, 'how' | 'movedTo'> & { paths: string[] }) | undefined
+  difference?:
+    | (Pick<FileDifference, 'how' | 'movedTo'> & {
+        paths: string[]
+        container?: string | undefined
+      })
+    | undefined
   /** An update that Jarvis has made, and that is still on probation. */
   update?: RecentUpdate | undefined
   at: number

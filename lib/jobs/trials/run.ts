@@ -2,6 +2,11 @@
 import { minutes } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
 import { harmless } from '../../base/sanitize.ts'
+import {
+  type ContainerView,
+  describePath,
+  withContainers,
+} from '../../cluster/changes/baseline/containers.ts'
 import { describePlace, hasEnded, runOn } from '../../cluster/machine.ts'
 import type { Step } from '../steps/types.ts'
 import type { InGuest, MarkedGuest, TrialPlace } from './types.ts'
@@ -17,6 +22,7 @@ const REFUSALS = {
     'Jarvis cannot compare this machine with its baseline. It may have none, or its disk may be too slow.',
   'no-source':
     'Neither a copy nor a package has the former content of {subject}. A backup may still have it.',
+  'no-layers': 'Jarvis cannot open the files of the container {subject} for writing.',
   'no-download': 'The package {subject} could not be downloaded.',
   'rule-stays': 'Jarvis could not remove the rule.',
   'rule-gone': 'Jarvis could not add a rule again. The rules are listed in {subject}.',
@@ -68,7 +74,7 @@ export const refuse = (rule: string, text: string): AppError =>
 export const refuseFor = (rule: Refusal, subject: string): AppError =>
   refuse(
     rule,
-    REFUSALS[rule].replace('{subject}', () => harmless(subject, 200)),
+    REFUSALS[rule].replace('{subject}', () => harmless(describePath(subject), 200)),
   )
 
 /** Settings, snapshots and backups exist only for guests, and need the API. */
@@ -96,18 +102,18 @@ export const throwIfRefused = (output: string): void => {
   if (rule) throw refuseFor(rule as Refusal, subject)
 }
 
-type Caller = TrialPlace & { step?: Step; timeoutMs?: number }
+type Caller = TrialPlace & { step?: Step; timeoutMs?: number; containers?: ContainerView }
 
 /** Returns the output. Throws `conflict` if the script refuses, and `unreachable` unless it prints `end`. */
 export const runScript = async (
-  { site, guest, step, timeoutMs = minutes(step ? 10 : 0.5) }: Caller,
+  { site, guest, step, containers, timeoutMs = minutes(step ? 10 : 0.5) }: Caller,
   script: string,
   args: readonly string[],
   input?: string,
 ): Promise<string> => {
   if (!site.ssh) throw refuse('ssh', 'This needs SSH, and no SSH key is configured.')
   const call = { script, args, input, timeoutMs, maxBytes: MOST_BYTES, signal: step?.signal }
-  const { stdout } = await runOn(site.ssh, guest.ref, call)
+  const { stdout } = await runOn(site.ssh, guest.ref, withContainers(call, containers))
   throwIfRefused(stdout)
   if (hasEnded(stdout)) return stdout
   throw new AppError('unreachable', `A command ${describePlace(guest)} has not run to its end.`)

@@ -10,6 +10,7 @@ import { once } from '../steps/step.ts'
 import { requireNewerImages } from '../versions/image/plan.ts'
 import { requireUndoable } from '../versions/packages/packages.ts'
 import { FIND_SET_ASIDE } from '../versions/program/scripts.ts'
+import { reaching } from './baseline/comparison.ts'
 import type { BaselinePart } from './baseline/kind.ts'
 import { listServicesOf } from './edits/access.ts'
 import { requireDataInPlace } from './files/data.ts'
@@ -48,7 +49,7 @@ const listGroups = (parts: UndoPart['parts']): BaselinePart['groups'] =>
 
 const requireAsPutBack = async (at: InGuest, folder: string, path: string): Promise<void> => {
   const paths = [path, `${folder}/new${path}`]
-  const output = await inspectFiles(at, paths, 'content')
+  const output = await inspectFiles(reaching(at, paths, 'ro'), paths, 'content')
   const [present, written] = paths.map((one) => findPresent(at, output, one).version)
   if (!isSameVersion(present, written))
     throw refuse('changed', `${path} has been changed again, and Undo would drop that change.`)

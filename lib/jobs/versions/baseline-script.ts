@@ -1,12 +1,15 @@
 /** The script that takes the baseline of a machine, and deletes the baselines that no service needs any more. */
+import { LIST_LAYERS } from '../../cluster/changes/baseline/containers.ts'
 import { LISTING, MOST_ENTRIES } from '../../cluster/changes/baseline/listing.ts'
 import { BASELINES_IN } from '../../cluster/changes/baseline/types.ts'
 import { KEEPING_MARK } from '../../cluster/inside/activity.ts'
 import { guestScript } from '../../cluster/machine.ts'
 import { KEEPS_FREE_PERCENT } from './room.ts'
 
-export const TAKES_S = 300
+const LISTS_S = 50
+const LISTS_CONTAINERS_S = 120
 const MOST_LARGE_FOLDERS = 4
+export const TAKES_S = (MOST_LARGE_FOLDERS + 2) * LISTS_S + LISTS_CONTAINERS_S
 const MOST_BASELINES = 6
 const MOST_COPIED_KIB = 20_000
 
@@ -17,7 +20,7 @@ END { for (path in count) if (count[path] > all / 2 && length(path) > length(fou
 /** A folder with very many files holds data, so a listing that gets too long is repeated without it. */
 const LIST_WITHIN_LIMITS = `list_within_limits() {
   for _ in $(seq 0 ${MOST_LARGE_FOLDERS}); do
-    list_files ${TAKES_S / (MOST_LARGE_FOLDERS + 2)} large | head -n ${MOST_ENTRIES} >listed || return
+    list_files ${LISTS_S} large | head -n ${MOST_ENTRIES} >listed || return
     ! grep -qx cut listed || return
     [ "$(wc -l <listed)" -ge ${MOST_ENTRIES} ] || return 0
     awk -F "$tab" '${FIND_LARGE}' listed | grep . >>large || return
@@ -35,15 +38,29 @@ const LIST_LOADED = String.raw`list_loaded() {
     }' | sort -u
 }`
 
-/** Of the files that not every user may read, only the keys among `$needed` are copied. Each counts as one block. */
+/** A container is listed as it works, so what its entrypoint changes at each start is part of its baseline. */
+const LIST_CONTAINERS = `list_containers() {
+  deadline=$(($(date +%s) + ${LISTS_CONTAINERS_S}))
+  list_layers >layers
+  while read -r id root _; do
+    list_root "$root" && gzip -1 <listed >"$id.gz" || rm -f "$id.gz"
+  done <layers
+  rm -f listed
+}`
+
+/**
+ * Of the files that not every user may read, only the keys among `$needed` are copied. Each counts as 4 KiB.
+ * The tar of BusyBox may not read names from a file, and GNU tar would unquote a backslash.
+ */
 const COPY_ETC = `copy_etc() {
   {
     gzip -dc files.gz | needed=$needed awk -F "$tab" 'BEGIN { split(ENVIRON["needed"], paths, "\\n"); for (i in paths) wanted[paths[i]] }
-      $1 in wanted && $2 == "f" && $5 < 2 ^ 18 { print $1 }' | xargs -rd '\\n' grep -l 'PRIVATE KEY' | sed 's/^/4 /'
-    find /etc -xdev ! -perm -004 -prune -o -name '*[[:cntrl:]]*' -prune -o -type f -size -256k -printf '%k %p\\n'
+      $1 in wanted && $2 == "f" && $5 < ${2 ** 18} { print $1 }' | each grep -l 'PRIVATE KEY' | sed 's/^/8 /'
+    find /etc -xdev ! -perm -004 -prune -o -name '*[[:cntrl:]]*' -prune -o -type f -size -256k -exec stat -c '%b %n' {} +
   } | sed 's, /, ,' | awk '!seen[substr($0, length($1) + 1)]++' |
-    awk '(sum += $1) < ${MOST_COPIED_KIB}' | cut -d ' ' -f 2- |
-    tar -C / -c -I 'gzip -1' -f "$PWD/etc.tar.gz" --numeric-owner --no-unquote --verbatim-files-from -T -
+    awk '(sum += $1 / 2) < ${MOST_COPIED_KIB}' | cut -d ' ' -f 2- | grep -v '[\\]' | head -n ${MOST_COPIED_KIB / 4} |
+    (IFS='
+'; names=$(cat); tar -C / -czf "$PWD/etc.tar.gz" $names)
   [ $? -le 1 ]
 }`
 
@@ -54,13 +71,13 @@ const COPY_ETC = `copy_etc() {
  */
 export const TAKE_BASELINE = guestScript(
   'baseline-take',
-  `${[LISTING, LIST_WITHIN_LIMITS, LIST_LOADED, COPY_ETC].join('\n')}
+  `${[LISTING, LIST_WITHIN_LIMITS, LIST_LOADED, LIST_LAYERS, LIST_CONTAINERS, COPY_ETC].join('\n')}
 export ${KEEPING_MARK}=1
 { renice -n 19 -p $$; ionice -c 3 -p $$; } >/dev/null
-has_room() { df -Pk . | awk 'NR == 2 && ($4 * 100 > $2 * ${KEEPS_FREE_PERCENT} || $4 > 2 ^ 22) { found = 1 } END { exit !found }'; }
+has_room() { df -Pk . | awk 'NR == 2 && ($4 * 100 > $2 * ${KEEPS_FREE_PERCENT} || $4 > ${2 ** 22}) { found = 1 } END { exit !found }'; }
 take() (
   has_room && mkdir .half && cd .half && : >large && list_state >state && list_loaded >loaded && list_within_limits &&
-    sort -S 16M -T . -o listed listed && gzip -1 <listed >files.gz && rm listed && copy_etc && { sync -f . || :; }
+    sort -S 16M -T . -o listed listed && gzip -1 <listed >files.gz && list_containers && copy_etc && { sync -f . || :; }
 )
 if [ "$1" = drop ]; then rm -rf ${BASELINES_IN}; echo end; exit; fi
 needed=$2; shift 2

@@ -119,6 +119,8 @@ const planBaseline = (situation: VersionSituation): KeepingPlan['baseline'] => {
   const { inspection, inside, hasConsent, provedAt, now } = situation
   const { at = 0, exists } = inspection?.baseline ?? {}
   if (hasConsent === false && exists) return 'drop'
+  // The system disk of Home Assistant OS is an image that nobody can write.
+  if (inside.supervisor) return undefined
   if (!hasConsent || provedAt === undefined || inside.silentShares?.length) return undefined
   const hasNews = provedAt > at && !inside.examined && !isWithin(at, BASELINE_REST_MS, now)
   return hasNews || !isWithin(at, days(1), now) ? 'take' : undefined

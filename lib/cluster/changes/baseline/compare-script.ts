@@ -1,16 +1,19 @@
 /** The read-only script that compares a machine with its baseline. It works in memory, so a full disk does not stop it. */
 import { guestScript } from '../../machine.ts'
 import { KEPT_IN } from '../types.ts'
+import { CONTAINERS_IN, IMAGES_IN } from './containers.ts'
 import { LISTING, MOST_ENTRIES } from './listing.ts'
 import { ACCOUNT_FILES, BASELINES_IN } from './types.ts'
 
 /** The first alert of an outage waits for the comparison. */
 const LISTS_S = 20
+const LISTS_CONTAINERS_S = 8
 const MOST_GROUPS = 200
 const MOST_PACKAGES = 30
 
 const PATHS = String.raw`BEGIN { FS = OFS = "\t" }
 function above(path) { sub(/\/[^\/]*$/, "", path); return path }
+function container(path,  names) { return index(path, "${CONTAINERS_IN}/") == 1 && split(path, names, "/") ? names[${CONTAINERS_IN.split('/').length + 1}] : "" }
 function top(path, set,  found) { for (; path != ""; path = above(path)) if (path in set) found = path; return found }`
 
 /**
@@ -31,7 +34,7 @@ const FIND_MOVES = `function find_moves(  path, to, from, name, n, i, pair, fold
   }
   for (n in votes) {
     split(n, pair, FS)
-    if (pair[1] in occupied || index(pair[2], pair[1] "/") == 1) continue
+    if (pair[1] in occupied || index(pair[2], pair[1] "/") == 1 || container(pair[1]) != container(pair[2])) continue
     if (!(above(pair[1]) in gone) && votes[n] >= below[pair[1]] * 0.9 && (pair[2] in old || !(n in unlike))) moved[pair[1]] = pair[2]
   }
 }`
@@ -71,6 +74,7 @@ END {
 
 /**
  * Adds `SOURCE ARCHIVE MEMBER SUM` to each row. A copy counts if it has the size and time that the baseline has.
+ * So does a file of an image, which leaves out what an entrypoint or an application has written.
  * Of a package, only its checksums tell what is right, because it may have been upgraded since.
  * Other files change while their application works, so only code that has shrunk counts as changed there.
  * A link is of no use without its file. A file that another user has owned may be his program, so it gets no bit setuid.
@@ -78,7 +82,7 @@ END {
 const FIND_SOURCES = String.raw`${PATHS}
 function named(path) { return path in wanted ? path : "/usr" path in wanted ? "/usr" path : "" }
 function package(  name) { name = FILENAME; sub(/.*\//, "", name); sub(/[.][a-z0-9]*$/, "", name); return name }
-function has_source(path) { return path in packed || path in copied || path in program }
+function has_source(path) { return path in packed || path in copied || path in program || path in imaged }
 function follow(link, target) {
   if (target !~ /^\//) target = above(link) "/" target
   while (sub(/\/[^\/]*\/[.][.]\//, "/", target)) continue
@@ -88,6 +92,7 @@ FILENAME == "groups" { rows[++count] = $0; wanted[$3] = $7 FS $8; if ($1 == "del
 FILENAME == "loaded" { loaded[$2]; next }
 FILENAME ~ /diversions$/ { diverted[named($0)]; next }
 FILENAME == "copies" { if ($1 in wanted && wanted[$1] == $2 FS $3) copied[$1]; next }
+FILENAME == "images" { if ($1 in wanted && wanted[$1] == $5 FS $6) imaged[$1]; next }
 FILENAME ~ /manifest$/ {
   if ($1 != "data" && $5 in wanted && wanted[$5] == $2 FS $3) { program[$5] = above(FILENAME) "/program.tar.gz"; if ($1 != "asset") is_code[$5] }
   next
@@ -97,12 +102,13 @@ FILENAME ~ /list$/ { if (named($0) != "") listed[named($0)] = package(); next }
 END {
   for (row = 1; row <= count; row++) {
     $0 = rows[row]
-    if ($1 == "changed" && ($4 == "l" ? $3 in listed : !($3 in packed || $3 in copied || ($11 < $7 && ($3 in is_code || $3 in loaded))))) continue
+    if ($1 == "changed" && ($4 == "l" ? $3 in listed : !($3 in packed || $3 in copied || ($11 < $7 && ($3 in is_code || $3 in loaded || $3 in imaged))))) continue
     if ($1 == "deleted" && $4 == "l" && follow($3, $7) in deleted && !has_source(follow($3, $7))) print $0, "none"
     else if ($1 == "closed" && $4 == "f" && length($5) > 3 && $6 != $10) print $0, "none"
     else if ($1 == "moved" || $1 == "closed" || $4 != "f") print $0, "baseline", listed[$3]
     else if ($3 in packed) print $0, packed[$3]
     else if ($3 in copied) print $0, "copy"
+    else if ($3 in imaged) print $0, "image", "", "${IMAGES_IN}" substr($3, ${CONTAINERS_IN.length + 1})
     else if ($3 in program) print $0, "program", program[$3], substr($3, 2)
     else print $0, "none"
   }
@@ -131,17 +137,23 @@ const MERGE_ACCOUNTS = `merge_accounts() {
 /**
  * A file whose content is still right has only been touched or upgraded. Those that have shrunk are read first.
  * A file with a key counts only if it is cut within a block, because a renewed or revoked key must not come back.
+ * A file of an image counts only if it is cut too, because any other content may be the first write of its application.
  */
-const DROP_SOUND = String.raw`drop_sound() {
+const DROP_SOUND = String.raw`is_cut() { head -c "$1" "$2" | cmp -s - "$3"; }
+drop_sound() {
+  by_line=$(command -v stdbuf && echo -oL)
   awk -F "$tab" '$1 == "changed" && $13 == "package" { print $11 < $7 ? 0 : 1, $16 "  " $3 }' sourced | sort | cut -c 3- >sums
-  awk -F "$tab" '$1 == "changed" && $13 == "copy" { print "copy" $3 }' sourced | xargs -rd '\n' md5sum | sed 's,  copy,  ,' | cat - sums |
-    $limit stdbuf -oL md5sum -c --quiet | sed -n 's/: FAILED$//p' >unlike
+  awk -F "$tab" '$1 == "changed" && $13 == "copy" { print "copy" $3 }' sourced | each md5sum | sed 's,  copy,  ,' | cat - sums |
+    $limit $by_line md5sum -c | sed -n 's/: FAILED$//p' >unlike
   awk -F "$tab" '$1 == "changed" && $13 == "copy" { print $11, $3 }' sourced | while read -r size path; do
     grep -q 'PRIVATE KEY' "copy$path" || continue
-    cmp -sn "$size" "copy$path" "$path" && ! tail -n 1 "$path" | grep -q '^-----END .*-----' || printf '%s\n' "$path"
+    is_cut "$size" "copy$path" "$path" && ! tail -n 1 "$path" | grep -q '^-----END .*-----' || printf '%s\n' "$path"
   done >renewed
+  awk -F "$tab" '$1 == "changed" && $13 == "image" { print $11 FS $15 FS $3 }' sourced | while IFS=$tab read -r size former path; do
+    [ ! -f "$path" ] || ! is_cut "$size" "$former" "$path" || printf '%s\n' "$path"
+  done >>unlike
   awk -F "$tab" 'FILENAME == "unlike" { unlike[$0]; next } FILENAME == "renewed" { delete unlike[$0]; next }
-    $1 != "changed" || $13 !~ /package|copy/ || $3 in unlike' unlike renewed sourced
+    $1 != "changed" || $13 !~ /package|copy|image/ || $3 in unlike' unlike renewed sourced
 }`
 
 /** A folder that still holds files can give way only if it and all of them are newer than the baseline. */
@@ -149,7 +161,7 @@ const LIST_OCCUPIED = `list_occupied() {
   awk -F "$tab" '$1 == "moved" && !seen[$2]++ { print $2 }' groups | head -n ${MOST_GROUPS} | while IFS= read -r path; do
     set -- ! -newermt "@$taken"
     [ "$(stat -c %W "$path")" -ge "$taken" ] || set --
-    [ -z "$(find "$path" ! -type d "$@" -print -quit)" ] || echo "$path"
+    [ -z "$(find "$path" ! -type d "$@" -print | head -n 1)" ] || echo "$path"
   done
 }`
 
@@ -157,6 +169,29 @@ const LIST_OCCUPIED = `list_occupied() {
 const FIND_GROUPS = `find_groups() {
   group() { awk -v taken="$taken" '${GROUP}' skipped occupied births fresh lost >groups; }
   : >occupied && group && list_occupied >occupied && { [ ! -s occupied ] || group; }
+}`
+
+/**
+ * `differ ROOT` adds the rows in which the file `present` differs from `first` and `newest`, with ROOT before them.
+ * BusyBox ignores `-u` in a stable sort.
+ */
+const DIFFER = `differ() {
+  sort -m -s -t "$tab" -k 1,1 first newest | awk -F "$tab" 'NR == 1 || $1 != last; { last = $1 }' |
+    comm -23 - present | sed "s,^,$1," >>lost &&
+    comm -13 first present | sed "s,^,$1," >>fresh && rm first newest present
+}`
+
+/** A container that was down when one baseline was taken goes by the other. One that was created since has none. */
+const COMPARE_CONTAINERS = `compare_containers() {
+  deadline=$(($(date +%s) + ${LISTS_CONTAINERS_S}))
+  while read -r id name; do
+    set -- "$first/$id.gz" "$newest/$id.gz"
+    [ -f "$1" ] || set -- "$2" "$2"
+    [ -f "$2" ] || set -- "$1" "$1"
+    gzip -dc "$1" >first && gzip -dc "$2" >newest && list_root "${CONTAINERS_IN}/$name" && mv listed present &&
+      differ "${CONTAINERS_IN}/$name" && list_root "${IMAGES_IN}/$name" && sed "s,^,${CONTAINERS_IN}/$name," listed |
+      awk -F "$tab" 'FILENAME == "lost" { lost[$1]; next } $1 in lost' lost - >>images
+  done <${CONTAINERS_IN}/.open
 }`
 
 const SUM_UP = String.raw`sum_up() {
@@ -179,16 +214,17 @@ const SUM_UP = String.raw`sum_up() {
       for (group in count)
         print units[group] != "" ? 0 : lacking[group] ? 3 : group ~ /^deleted/ ? 2 : 1, dated[group], group, count[group], lacking[group], has_shrunk[group] + 0, package[group], units[group], to[group]
     }' debs occupied loaded rows | sort | head -n ${MOST_GROUPS} | cut -f 2- >sums
-  cut -f 1 sums | xargs -rd '\n' stat -c "%n$tab%Z" >dates
+  cut -f 1 sums | each stat -c "%n$tab%Z" >dates
   awk '${PATHS} FILENAME == "dates" { time[$1] = $2; next } { $1 = "differs" FS time[$1]; print }' dates sums
 }`
 
 /**
  * `compare SINCE` goes by the first baseline since that time, which holds what a service has started with, and by the
  * newest one for all that has come since. It prints a line for each group, and leaves its entries in the file `rows`
- * of the present folder. It fails without a baseline that can be read, or if the listing was cut.
+ * of the present folder. A mount hides what lies below it, but /run is where the containers are shown.
+ * It fails without a baseline that can be read, or if the listing was cut.
  */
-export const COMPARE = String.raw`${[LISTING, FIND_DEB, MERGE_ACCOUNTS, DROP_SOUND, LIST_OCCUPIED, FIND_GROUPS, SUM_UP].join('\n')}
+export const COMPARE = String.raw`${[LISTING, FIND_DEB, MERGE_ACCOUNTS, DROP_SOUND, LIST_OCCUPIED, FIND_GROUPS, DIFFER, COMPARE_CONTAINERS, SUM_UP].join('\n')}
 compare() {
   cd -P ${BASELINES_IN} && can_list && work=$(mktemp -d /run/jarvis-baseline.XXXXXX) || return
   trap 'rm -rf "$work"' EXIT
@@ -196,17 +232,17 @@ compare() {
   cd "$work" && mkdir copy && gzip -dc "$first/files.gz" >first && gzip -dc "$newest/files.gz" >newest || return
   sort -u "$first/loaded" "$newest/loaded" >loaded && sort -u "$first/large" "$newest/large" >large && list_state >state || return
   list_files ${LISTS_S} large | head -n ${2 * MOST_ENTRIES} | sort -S 16M -T . >present
-  ! grep -qx cut present && [ "$(wc -l <present)" -lt ${2 * MOST_ENTRIES} ] || return
-  sort -m -u -t "$tab" -k 1,1 first newest | comm -23 - present >lost && comm -13 first present >fresh || return
-  rm first newest present
-  sed -n 's,^mount \(/.\),\1,p' state "$first/state" "$newest/state" | cat - large >skipped
-  awk -F "$tab" '$2 == "d" && n++ < 5000 { print $1 }' fresh | xargs -rd '\n' stat -c "%W$tab%n" >births
+  [ -s present ] && ! grep -qx cut present && [ "$(wc -l <present)" -lt ${2 * MOST_ENTRIES} ] || return
+  differ '' && : >images || return
+  compare_containers
+  sed -n 's,^mount \(/.\),\1,p' state "$first/state" "$newest/state" | grep -vx /run | cat - large >skipped
+  awk -F "$tab" '$2 == "d" && n++ < 5000 { print $1 }' fresh | each stat -c "%W$tab%n" >births
   find_groups || return
   for one in "$newest" "$first"; do tar -xzf "$one/etc.tar.gz" -C copy; done
-  find copy -type f -printf '/%P\t%s\t%Ts\n' >copies
+  find copy -type f -exec stat -c "%n$tab%s$tab%Y" {} + | cut -c 5- >copies
   sources=$(find ${KEPT_IN}/versions -maxdepth 2 -name manifest
     find /var/lib/dpkg -maxdepth 1 -name diversions; find /var/lib/dpkg/info -name '*.list' -o -name '*.md5sums')
-  awk '${FIND_SOURCES}' groups loaded copies $sources >sourced || return
+  awk '${FIND_SOURCES}' groups loaded copies images $sources >sourced || return
   merge_accounts
   drop_sound >rows && date '+now %s' && sum_up
 }`

@@ -8,6 +8,7 @@ import { hasEnded, type Machine, machineKey, runOn } from '../../machine.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
 import type { Survey } from '../services/types.ts'
 import { COMPARE_BASELINE } from './compare-script.ts'
+import { withContainers } from './containers.ts'
 import { type Comparison, type FileDifference, STATE_KINDS, type StateDifference } from './types.ts'
 
 export type Comparisons = {
@@ -105,7 +106,12 @@ export const createComparisons = (
       const services = survey.services.filter(({ name }) => names.includes(name))
       const starts = listProvedStarts({ services, lagMs: survey.lagMs })
       const since = starts.length > 0 ? Math.min(...starts) : 0
-      const { stdout } = await runOn(ssh, machine, { script: COMPARE_BASELINE, args: [`${since}`] })
+      const containers = examined.services.filter(({ kind }) => kind === 'container')
+      const call = withContainers(
+        { script: COMPARE_BASELINE, args: [`${since}`] },
+        { names: containers.map(({ name }) => name), mode: 'ro' },
+      )
+      const { stdout } = await runOn(ssh, machine, call)
       const former = entry.comparison?.files ?? []
       entry.comparison = parseComparison(stdout, since, clock.now())
       // A repair that was undone has touched the file again.

@@ -12,23 +12,42 @@ const SKIPPED = [
   '/tmp',
   '/var/tmp',
   '/var/lib/docker/overlay2',
+  '/var/lib/docker/vfs',
   '/var/lib/containerd/*.snapshotter.*',
 ]
 
+/** The find of BusyBox cannot print fields. Its stat does not quote a line break, so each target is read by itself. */
+const PRINT_LINKS = String.raw`stat -c "%u:%g %n" "$@" | while IFS= read -r line; do
+  path=/${'$'}{line#*/}; target=$(readlink "$path" && echo .) && target=${'$'}{target%??} || continue
+  case $target in *[[:cntrl:]]*) ;; *) printf "%s\tl\t-\t%s\t%s\n" "$path" "${'$'}{line%% *}" "$target"; esac
+done`
+
 /**
- * `list_files SECONDS LARGE` prints `PATH TYPE MODE OWNER SIZE MTIME` with tabs for the system disk. A link has its target
- * in place of a size. It enters none of the folders in the file LARGE, and prints `cut` if its time is up.
+ * `list_files SECONDS LARGE [ROOT]` prints `PATH TYPE MODE OWNER SIZE MTIME` with tabs for the system disk, or for that of a
+ * container. A link has its target in place of a size. It enters none of the folders in the file LARGE, and prints `cut` if its time is up.
  */
 const LIST_FILES = String.raw`list_files() (
-  seconds=$1 large=$(sed 's/[][*?\\]/\\&/g' "$2") IFS='
+  seconds=$1 root=$3 large=$(sed 's/[][*?\\]/\\&/g' "$2") IFS='
 '
-  set -- -false
+  set -- -path ''
   for one in $large; do set -- "$@" -o -path "$one"; done
-  timeout -s KILL "$seconds" find / -xdev -mindepth 1 ${PRUNE_SECRETS} '(' -name '*[[:cntrl:]]*' ${SKIPPED.map((one) => `-o -path '${one}'`).join(' ')} ')' -prune -o \
-    -type f -printf '%p\tf\t%m\t%U:%G\t%s\t%Ts\n' -o -type l ! -lname '*[[:cntrl:]]*' -printf '%p\tl\t-\t%U:%G\t%l\n' -o \
-    -type d -printf '%p\td\t%m\t%U:%G\n' '(' "$@" ')' -prune
+  if find / -maxdepth 0 -printf ''; then
+    set -- -type f -printf '%p\tf\t%m\t%U:%G\t%s\t%Ts\n' -o -type l ! -lname '*[[:cntrl:]]*' -printf '%p\tl\t-\t%U:%G\t%l\n' -o \
+      -type d -printf '%p\td\t%m\t%U:%G\n' '(' "$@" ')' -prune
+  else
+    set -- -type f -exec stat -c "$(printf '%%n\tf\t%%a\t%%u:%%g\t%%s\t%%Y')" {} + -o -type l -exec sh -c '${PRINT_LINKS}' sh {} + -o \
+      -type d -exec stat -c "$(printf '%%n\td\t%%a\t%%u:%%g')" {} + '(' "$@" ')' -prune
+  fi
+  timeout -s KILL "$seconds" find "${'$'}{root:-/}" -xdev -path / -o ${PRUNE_SECRETS} '(' -name '*[[:cntrl:]]*' -o -path "$root"'${SKIPPED.join(`' -o -path "$root"'`)}' ')' -prune -o "$@"
   [ $? -le 1 ] || echo cut
 )`
+
+/** `list_root ROOT` writes the sorted rows below ROOT to the file `listed`, without ROOT. It fails unless they are whole by the time `$deadline`. */
+const LIST_ROOT = `list_root() {
+  left=$((deadline - $(date +%s))) && [ "$left" -gt 0 ] && list_files "$left" /dev/null "$1" |
+    awk -v from="\${#1}" '$0 == "cut" || NR > ${MOST_ENTRIES} { exit 1 } { print substr($0, from + 1) }' >listed &&
+    [ -s listed ] && sort -S 16M -T . -o listed listed
+}`
 
 /** A link with a peer in another namespace carries nothing unless it has a bridge or an address. */
 const LIST_LINKS = `{ ip -o -4 address show; ip -o link show; } | awk '
@@ -64,10 +83,11 @@ const LIST_STATE = `list_state() {
   } | sed 's/ *$//' | sort -u
 }`
 
-/** The find of BusyBox cannot print these fields, so `can_list` fails there. */
+/** A small build of BusyBox may lack a program, and all files would then seem lost. `each COMMAND` takes its arguments from lines. */
 export const LISTING = `exec 2>/dev/null
 set -f; umask 077; tab=$(printf '\\t')
-${[LIMIT, LIST_FILES, TIDY_STATE, LIST_UNITS, LIST_STATE].join('\n')}
-can_list() { find / -maxdepth 0 -printf ''; }
-list_baselines() { find . -maxdepth 1 -regex './[0-9]+' -printf '%f\\n' | sort -n; }
+${[LIMIT, LIST_FILES, LIST_ROOT, TIDY_STATE, LIST_UNITS, LIST_STATE].join('\n')}
+can_list() { timeout 5 find / -maxdepth 0 -exec stat -c %Y {} + | grep -q . && comm /dev/null /dev/null; }
+each() { tr '\\n' '\\0' | xargs -0r "$@"; }
+list_baselines() { find . -maxdepth 1 -name '[0-9]*' | cut -c 3- | sort -n; }
 first_since() { list_baselines | awk -v at="$1" '{ last = $1 } $1 >= at { exit } END { print last }'; }`

@@ -14,6 +14,7 @@ export const HOST_NAME_FILE = '/etc/hostname'
  */
 export type FileDifference = {
   how: 'deleted' | 'moved' | 'closed' | 'changed'
+  /** `splitPath` tells whether it lies in a container. */
   path: string
   /** Where a moved folder is now. */
   movedTo?: string | undefined

@@ -2,6 +2,7 @@
 import { basename } from 'node:path'
 import { minutes } from '../../../base/clock.ts'
 import { isBelow } from '../../../base/sanitize.ts'
+import { splitPath } from '../../../cluster/changes/baseline/containers.ts'
 import {
   ACCOUNT_FILES,
   type FileDifference,
@@ -25,7 +26,8 @@ const DOCUMENTS = '/usr/share/doc'
 const OF_DOCKER = /^(?:docker|containerd|runc)/
 
 /** A loader names a library by its link, such as libz.so.1 for libz.so.1.3, and Python a module with dots. */
-const isMeant = (word: string, { path, how }: FileDifference): boolean => {
+const isMeant = (word: string, { path: whole, how }: FileDifference): boolean => {
+  const { path } = splitPath(whole)
   if (word.startsWith('/') && (isBelow(word, path) || isBelow(`/usr${word}`, path))) return true
   const [name, own] = [basename(word), basename(path)]
   const isFileName = /\w[.]\w/.test(name) && (!word.startsWith('/') || name.includes('.so'))
@@ -66,6 +68,7 @@ const isUsed = (one: FileDifference, inquiry: DifferenceInquiry): boolean => {
   if (one.loadedBy.includes(name)) return !mayBeUpgraded || rateNaming(one, inquiry) > 0
   // What an application deletes of its own data looks like any other loss.
   if (one.lacking > 0) return false
+  if (splitPath(one.path).container) return true
   const needsDocker = kind === 'container' || name === 'docker.service'
   if (needsDocker && [...one.loadedBy, one.package ?? ''].some((word) => OF_DOCKER.test(word)))
     return true
@@ -80,13 +83,19 @@ const isLoss = ({ how, path, hasShrunk, lacking }: FileDifference): boolean =>
   (how === 'deleted' || hasShrunk || (how === 'changed' && ACCOUNT_FILES.includes(path)))
 
 const toChange = (group: readonly FileDifference[], naming: number, isOwn: boolean): OpenChange => {
-  const { path, movedTo, at } = group[0]!
+  const { movedTo, at } = group[0]!
+  const { path, container } = splitPath(group[0]!.path)
   const how = group.every((one) => one.how === group[0]!.how) ? group[0]!.how : 'changed'
   return {
     kind: 'difference',
     changes: [],
     subject: path,
-    difference: { how, movedTo, paths: [...new Set(group.map((one) => one.path))] },
+    difference: {
+      how,
+      container,
+      movedTo: movedTo && splitPath(movedTo).path,
+      paths: [...new Set(group.map((one) => one.path))],
+    },
     at,
     earliest: Math.min(...group.map((one) => one.at)),
     naming,
@@ -163,7 +172,8 @@ export const joinDifferences = (
     updates.some(({ at, earliest }) => one.at > earliest - UPDATES_MS && one.at < at + UPDATES_MS)
   const open = inquiry.differences.filter(
     (one) =>
-      !isBelow(one.path, DOCUMENTS) &&
+      [undefined, inquiry.service.name].includes(splitPath(one.path).container) &&
+      !isBelow(splitPath(one.path).path, DOCUMENTS) &&
       !isCleared(one.at, inquiry) &&
       !isOfUpdate(one) &&
       recorded.every((change) => !covers(one, change) || givesWay(change, one)),

@@ -33,9 +33,10 @@ const describeSetting = ({ key, before, after }: SettingChange): string => {
 }
 
 const describeDifference = (
-  subject: string,
-  { how, movedTo, paths }: NonNullable<Suspect['difference']>,
+  path: string,
+  { how, movedTo, paths, container }: NonNullable<Suspect['difference']>,
 ): string => {
+  const subject = container ? `${path} in the container ${container}` : path
   if (paths.length > 1 && how !== 'closed') return `${nameWithOthers(subject, paths)} were ${how}`
   if (how === 'closed') return `the permissions of ${nameWithOthers(subject, paths)} were changed`
   return how === 'moved' ? `${subject} was moved to ${movedTo}` : `${subject} was ${how}`

@@ -1,6 +1,11 @@
 /** The kind that puts groups of files back as the baseline of their machine has them. */
 import { count, someOf } from '../../../base/format.ts'
 import { parseFileDifferences } from '../../../cluster/changes/baseline/comparisons.ts'
+import {
+  describePath,
+  listContainers,
+  splitPath,
+} from '../../../cluster/changes/baseline/containers.ts'
 import { type FileDifference, HOST_NAME_FILE } from '../../../cluster/changes/baseline/types.ts'
 import { holdsNodeFile } from '../../../cluster/changes/node-files.ts'
 import { SET_PERMISSIONS } from '../files/permission-scripts.ts'
@@ -9,9 +14,15 @@ import { locateKept } from '../home-assistant/supervisor.ts'
 import { requireWritable } from '../node/access.ts'
 import { refuse, refuseFor, runScript } from '../run.ts'
 import { toWord } from '../services.ts'
-import type { InGuest, TrialKind } from '../types.ts'
-import { compareNow, expireComparison } from './comparison.ts'
-import { EMPTY_FOLDERS, KEEP_DIFFERENCES, LOAD_HOST_NAME, MOVE_FOLDERS } from './scripts.ts'
+import type { InGuest, TrialKind, TrialRun } from '../types.ts'
+import { compareNow, expireComparison, reaching } from './comparison.ts'
+import {
+  EMPTY_FOLDERS,
+  KEEP_DIFFERENCES,
+  LOAD_HOST_NAME,
+  MOVE_FOLDERS,
+  SET_TIMES,
+} from './scripts.ts'
 
 type Group = Pick<FileDifference, 'how' | 'path' | 'movedTo' | 'count'>
 
@@ -23,8 +34,17 @@ const toGroup = ({ how, path, movedTo, count }: Group): Group => ({ how, path, m
 const listPaths = ({ groups }: BaselinePart, ...hows: Group['how'][]): string[] =>
   groups.filter(({ how }) => hows.includes(how)).map(({ path }) => path)
 
-const describeStep = ({ how, path, movedTo, count: entries, package: name }: FileDifference) => {
-  if (how === 'moved') return `move ${movedTo} back to ${path}`
+const open = (run: TrialRun, { groups }: BaselinePart, mode: 'ro' | 'rw'): TrialRun =>
+  reaching(
+    run,
+    groups.map(({ path }) => path),
+    mode,
+  )
+
+const describeStep = (one: FileDifference): string => {
+  const { how, movedTo = '', count: entries, package: name } = one
+  const path = describePath(one.path)
+  if (how === 'moved') return `move ${splitPath(movedTo).path} back to ${path}`
   if (how === 'closed') return `give ${path} its former owner and mode`
   const below = entries > 1 ? ` with the ${count(entries - 1, 'entry', 'entries')} in it` : ''
   return `put back ${path}${below}${name ? ` from the package ${name}` : ''}`
@@ -50,15 +70,21 @@ const plan: TrialKind<BaselinePart>['plan'] = async (request) => {
   const steps = groups.map(describeStep)
   const moved = groups.filter(({ how }) => how === 'moved').map(({ path }) => path)
   const stops = service && moved.length > 0 ? [toWord(service)] : []
+  const containers = listContainers(groups.map(({ path }) => path))
+  const kept =
+    containers.length > 0
+      ? ` It stops ${someOf(containers)} for that, and all other files in there stay.`
+      : ''
   return {
     part: { since, groups: groups.map(toGroup), stops },
-    title: `Put back ${someOf([...new Set(groups.map(({ path }) => path))])}`,
+    title: `Put back ${someOf([...new Set(groups.map(({ path }) => describePath(path)))])}`,
     button: 'Put back',
-    summary: `Jarvis will ${someOf(steps)}. It keeps what it replaces in ${locateKept(request)}.`,
+    summary: `Jarvis will ${someOf(steps)}.${kept} It keeps what it replaces in ${locateKept(request)}.`,
     calls: steps,
-    starts: [],
+    starts: containers.map((name) => ({ kind: 'container', name, how: 'restart' })),
     warnings: moved.map(
-      (path) => `If there is a new folder ${path}, it is set aside with all that it holds.`,
+      (path) =>
+        `If there is a new folder ${describePath(path)}, it is set aside with all that it holds.`,
     ),
   }
 }
@@ -67,7 +93,11 @@ export const baselineKind: TrialKind<BaselinePart> = {
   plan,
   async keep(run, part) {
     const words = part.groups.map(({ how, path }) => `${how}:${path}`)
-    const output = await runScript(run, KEEP_DIFFERENCES, [run.folder, `${part.since}`, ...words])
+    const output = await runScript(open(run, part, 'ro'), KEEP_DIFFERENCES, [
+      run.folder,
+      `${part.since}`,
+      ...words,
+    ])
     const found = parseFileDifferences(output, 0).map((one) => JSON.stringify(toGroup(one)))
     const other = part.groups.find((one) => !found.includes(JSON.stringify(toGroup(one))))
     if (other) throw refuseFor('changed', other.path)
@@ -78,9 +108,12 @@ export const baselineKind: TrialKind<BaselinePart> = {
       notes.push(`If a new folder was in the way, it is kept in ${run.folder}/replaced.`)
     return notes.join(' ')
   },
-  async change(run, part) {
+  async change(given, part) {
+    const run = open(given, part, 'rw')
     const written = listPaths(part, 'deleted', 'changed')
     if (written.length > 0) await runScript(run, WRITE_FILES, [run.folder, ...written])
+    const cut = listPaths(part, 'changed').filter((path) => splitPath(path).container)
+    if (cut.length > 0) await runScript(run, SET_TIMES, [run.folder, ...cut])
     if (listPaths(part, 'closed').length > 0)
       await runScript(run, SET_PERMISSIONS, [run.folder, 'new'])
     if (listPaths(part, 'moved').length > 0)
@@ -88,7 +121,8 @@ export const baselineKind: TrialKind<BaselinePart> = {
     if (written.includes(HOST_NAME_FILE)) await runScript(run, LOAD_HOST_NAME, [])
     expireComparison(run)
   },
-  async undo(run, part) {
+  async undo(given, part) {
+    const run = open(given, part, 'rw')
     if (listPaths(part, 'moved').length > 0)
       await runScript(run, MOVE_FOLDERS, [run.folder, 'away', ...part.stops])
     if (listPaths(part, 'closed').length > 0)

@@ -29,6 +29,7 @@ const BUILD = `build() {
         d*) mkdir "$new" ;;
         l*) ln -s -- "$size" "$new" ;;
         fcopy) mv "copy$path" "$new" ;;
+        fimage) cp -pP "$member" "$new" ;;
         *) [ ! -L "$folder/unpacked/$member" ] && mv "$folder/unpacked/$member" "$new" &&
           if [ "$source" = package ]; then [ "$(md5sum <"$new")" = "$sum  -" ]; else [ "$(stat -c %s "$new")" = "$size" ]; fi
       esac && chown -h "$owner" "$new" && { [ "$type" = l ] || chmod "0000$mode" "$new"; } || { echo "$path"; exit 1; }
@@ -117,6 +118,17 @@ for top; do
     elif [ -f "$name" ] && cmp -s "$new" "$name"; then rm "$name"
     fi
   done
+done
+echo end`,
+)
+
+/** Takes the folder of the job and the paths. A file counts as that of its image only while it has the time of that one. */
+export const SET_TIMES = guestScript(
+  'baseline-times',
+  `${FILE_FUNCTIONS}
+folder=$1; shift
+for path; do
+  enter "\${path%/*}" && [ ! -L "./\${path##*/}" ] && touch -c -r "$folder/new$path" "./\${path##*/}"
 done
 echo end`,
 )

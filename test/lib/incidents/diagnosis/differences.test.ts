@@ -47,6 +47,17 @@ test('the error names a library by its link, and a module by its dots', () => {
   ])
 })
 
+test('a file in a container is a suspect only for that container, which names it by its own path', () => {
+  const lost = ['wiki', 'db'].map((name) =>
+    differ('deleted', `/run/jarvis-containers/${name}/srv/index`),
+  )
+  const wiki = { ...service, kind: 'container', name: 'wiki' }
+  assert.equal(join(lost, { service: wiki, error: 'cannot open /srv/index' }), [
+    'difference /run/jarvis-containers/wiki/srv/index 2 own',
+  ])
+  assert.equal(join(lost, { failsInside: true, error: 'cannot open /srv/index' }), [])
+})
+
 test('noise, deleted data and what a start has proved are no suspects', () => {
   const noise = [
     differ('deleted', '/usr/share/doc/shop/README', { package: 'shop' }),

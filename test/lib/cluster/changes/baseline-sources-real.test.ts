@@ -1,0 +1,179 @@
+/** Puts back the files of containers, and those of a machine with BusyBox, in a real shell with real overlays. */
+import * as assert from 'uvu/assert'
+import { compareNow } from '../../../../lib/jobs/trials/baseline/comparison.ts'
+import { baselineKind } from '../../../../lib/jobs/trials/baseline/kind.ts'
+import { createUndoKind } from '../../../../lib/jobs/trials/undo.ts'
+import { TAKE_BASELINE } from '../../../../lib/jobs/versions/baseline-script.ts'
+import { openBaselineRoot } from '../../../support/baseline-root.ts'
+import { missing, suiteNeeding } from '../../../support/requirements.ts'
+
+const test = suiteNeeding(
+  'the sources of the baseline',
+  process.getuid?.() === 0 ? missing('busybox') : 'root',
+)
+
+const WIKI = '/run/jarvis-containers/wiki'
+const LAYERS = '/var/lib/docker/overlay2'
+/** Docker itself is played by the test bed. Here, the files in /tmp hold its answers. */
+const DOCKER = `#!/bin/sh
+case $* in
+  'ps -q') cat /tmp/id ;;
+  stop*) [ -e /tmp/stuck ] || echo false >/tmp/running ;;
+  *AutoRemove*) cat /tmp/temporary ;;
+  *Running*) echo "$(cat /tmp/id /tmp/running | xargs)" ;;
+  *) echo 'a1 overlay2 /var/lib/docker/containers/a1/hostname {"MergedDir":"${LAYERS}/merged"}'
+esac`
+const MOUNT = `mount -t overlay -o lowerdir=${LAYERS}/init:${LAYERS}/image,upperdir=${LAYERS}/own,workdir=${LAYERS}/work overlay ${LAYERS}/merged`
+const FILL = `umask 022; mkdir -p app/pages app/empty; seq 900 >app/wiki; chmod 755 app/wiki; ln -s wiki app/start
+  for name in settings shipped.db default 'pages/a b' 'pages/ü [1]*'; do seq 50 >"app/$name"; done
+  find app -exec touch -hd '1 day ago' {} +`
+const ENTRYPOINT = 'umask 022; seq 40 >app/settings; rm app/default; chown -R 900 app/pages'
+
+let root: ReturnType<typeof openBaselineRoot>
+const sh = (script: string, ...args: string[]): string => root.sh(script, ...args)
+const inWiki = (script: string): string => sh(`${MOUNT} && cd ${LAYERS}/merged && { ${script}\n}`)
+const DESCRIBE = `find app* -printf '%p %y %m %U:%G %l\\n' -type f -exec md5sum {} + | sort`
+
+const run = {
+  site: {
+    clock: { now: Date.now },
+    changes: { surveyOf: () => undefined, copies: { identify: (sum) => sum } },
+    insideOf: () => undefined,
+    ssh: { exec: async (_, [, , script, , ...args]) => ({ stdout: sh(script, ...args) }) },
+  },
+  guest: { label: 'pve', ref: { kind: 'node', node: 'pve' } },
+  folder: '/var/backups/job',
+  step: { save: () => {} },
+}
+const plan = (...differences: string[]) => baselineKind.plan({ ...run, differences })
+const listGroups = async (): Promise<string[]> =>
+  (await compareNow({ ...run, differences: [WIKI] })).files
+    .map(({ how, path, lacking }) => `${how} ${path}${lacking ? ' lacking' : ''}`)
+    .sort()
+const listRule = (work: Promise<unknown>) =>
+  work.then(
+    () => 'none',
+    (error) => error.details.rule,
+  )
+const undo = (part) =>
+  createUndoKind({ baseline: baselineKind }).change(run, {
+    job: 1,
+    folder: run.folder,
+    parts: [{ kind: 'baseline', part }],
+  })
+
+const take = (): void => {
+  const script = TAKE_BASELINE.replace('\n', `\n/usr/bin/${MOUNT}\n`)
+  assert.is(sh(script, 'take', ''), 'exists\nend\n')
+}
+const open = (programs: 'gnu' | 'busybox'): void => {
+  root = openBaselineRoot(programs)
+  sh('printf %s "$1" >/applets/docker; chmod 755 /applets/docker', DOCKER)
+  sh(`echo a1 >/tmp/id; echo true >/tmp/running; mkdir -p ${LAYERS}; cd ${LAYERS}
+    umask 022; mkdir init image own work merged; cd image; ${FILL}; cd /etc; ${FILL}`)
+  inWiki(`${ENTRYPOINT}; echo Plum >app/notes`)
+  take()
+}
+test.after.each(() => root.close())
+
+const DAMAGE = `rm app/wiki app/start; chmod 0 app/empty; truncate -s 9 app/shipped.db; mv app/pages app/pages.old`
+const GROUPS = [
+  'changed /app/shipped.db',
+  'closed /app/empty',
+  'deleted /app/start',
+  'deleted /app/wiki',
+  'moved /app/pages',
+]
+
+const putBackAndUndo = async (top: string, inside: (script: string) => string): Promise<void> => {
+  inside('echo Quince >>app/notes')
+  const sound = inside(DESCRIBE)
+  inside(DAMAGE)
+  const damaged = inside(DESCRIBE)
+  const groups = GROUPS.map((one) => one.replace(' ', ` ${top}`))
+  assert.equal(await listGroups(), groups)
+  const { part } = await plan(...groups.map((one) => one.split(' ')[1]))
+  await baselineKind.keep(run, part)
+  assert.is(inside(DESCRIBE) + sh('cat /tmp/running'), `${damaged}true\n`)
+  for (const _ of [1, 2]) await baselineKind.change(run, part)
+  assert.is(inside(DESCRIBE), sound)
+  assert.equal(await listGroups(), [])
+  await undo(part)
+  assert.is(inside(DESCRIBE), damaged)
+}
+
+for (const programs of ['gnu', 'busybox'] as const)
+  test(`with ${programs}, damage in a container goes back and is undone, and its data stays`, async () => {
+    open(programs)
+    await putBackAndUndo(WIKI, inWiki)
+  })
+
+test('with BusyBox, damage to a machine goes back and is undone', async () => {
+  open('busybox')
+  await putBackAndUndo('/etc', (script) => sh(`cd /etc; ${script}`))
+})
+
+test('BusyBox lists what the GNU programs list, and no link can forge a row', () => {
+  open('busybox')
+  const list = (): string => {
+    sh('rm -r /var/backups/jarvis-kept')
+    take()
+    return sh('gzip -dc /var/backups/*/*/*/files.gz | grep -v ^/applets')
+  }
+  sh(
+    `ln -s 'x\n/forged\tl' /etc/a; ln -s 'x\n' /etc/b; ln -s " it's -> " '/etc/c '; : >'/etc/d\ne'`,
+  )
+  const rows = list()
+  sh('find /applets -type l ! -name sh -delete')
+  assert.is(rows, list())
+  assert.equal(rows.match(/forged|^\/etc\/[b-d].*/gm), ["/etc/c \tl\t-\t0:0\t it's -> "])
+})
+
+test('what an entrypoint or an application writes is not blamed, and does not come from the image', async () => {
+  open('gnu')
+  inWiki('seq 30 >app/settings; echo first >app/shipped.db; : >app/notes; echo new >app/upload')
+  assert.equal(await listGroups(), [])
+  inWiki('rm app/settings app/notes')
+  assert.equal(await listGroups(), [
+    `deleted ${WIKI}/app/notes lacking`,
+    `deleted ${WIKI}/app/settings lacking`,
+  ])
+  assert.is(await listRule(plan(`${WIKI}/app/settings`)), 'no-source')
+})
+
+test('a file that has come from the image can come from it again', async () => {
+  open('gnu')
+  inWiki(': >app/wiki')
+  const { part } = await plan(`${WIKI}/app/wiki`)
+  await baselineKind.keep(run, part)
+  await baselineKind.change(run, part)
+  sh('rm -r /var/backups/jarvis-kept')
+  take()
+  inWiki('rm app/wiki')
+  assert.equal(await listGroups(), [`deleted ${WIKI}/app/wiki`])
+})
+
+test('nothing is written to a container that runs on, would be deleted, or has been replaced', async () => {
+  open('gnu')
+  inWiki('rm app/wiki')
+  const { part } = await plan(`${WIKI}/app/wiki`)
+  await baselineKind.keep(run, part)
+  const tryAfter = (script: string) => {
+    sh(script)
+    return listRule(baselineKind.change(run, part))
+  }
+  assert.is(await tryAfter('echo true >/tmp/temporary'), 'temporary')
+  assert.is(sh('cat /tmp/running'), 'true\n')
+  assert.is(await tryAfter('rm /tmp/temporary; : >/tmp/stuck'), 'no-layers')
+  assert.is(await tryAfter('rm /tmp/stuck; echo b2 >/tmp/id'), 'no-layers')
+  assert.equal(await listGroups(), [])
+  assert.is(inWiki('ls app/wiki'), '')
+})
+
+test('a folder has not moved out of its container', async () => {
+  open('gnu')
+  inWiki('mv app/pages /opt')
+  assert.equal(await listGroups(), [`deleted ${WIKI}/app/pages`])
+})
+
+test.run()
