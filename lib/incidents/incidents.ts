@@ -324,9 +324,10 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       const machines = [problem.object, ...others.map((other) => keyIn(watch.id, other))]
       return machines.some((machine) => jobs?.mayLackData(machine))
     }
-    const judgeData = ({ id }: Problem): ReturnType<typeof judgeRecoveredData> => {
-      const [entry, incident] = [watch.tracked.get(id), active().get(id)]
-      if (!entry || !incident || explainMootEnd(incident, watch)) return undefined
+    const judgeData = (problem: Problem): ReturnType<typeof judgeRecoveredData> => {
+      const [entry, incident] = [watch.tracked.get(problem.id), active().get(problem.id)]
+      if (!entry || !incident || !isServiceOutage(problem)) return undefined
+      if (!seen.isOver(problem) || explainMootEnd(incident, watch)) return undefined
       return judgeRecoveredData(entry, watch)
     }
     const seen: Parameters<typeof track>[1] = {

@@ -1,9 +1,9 @@
 /** Keeps the incident of an outage from ending until its services are seen to have their data. */
 import { isKeyOf } from '../base/keys.ts'
-import { isServiceOutage } from '../base/sentences/problem.ts'
 import { splitKey } from '../base/sites.ts'
 import { findByCheck, findByService } from '../cluster/applications/find.ts'
 import { findMachine } from '../cluster/state/machines.ts'
+import { isUnderWork } from './diagnosis/scene.ts'
 import { failedServiceOf } from './problems/failed-service.ts'
 import type { Problem } from './problems/problems.ts'
 import { identityOf, type SiteWatch } from './site-watch.ts'
@@ -42,13 +42,14 @@ export const judgeRecoveredData = (
   watch: SiteWatch,
 ): { successor?: string } | undefined => {
   const proof = watch.diagnosis?.changes?.surveyor?.data
-  if (!proof || !isServiceOutage(problem)) return undefined
+  if (!proof) return undefined
   let isPending = false
   for (const [key, services] of listServices(problem, watch)) {
     const machine = findMachine(watch.snapshot(), key)
     if (!machine || !watch.inside?.(key) || !proof.knowsData(key, services)) continue
     if (
       phase !== 'clearing' ||
+      isUnderWork(key, watch) ||
       !proof.hasCompared({ machine, services, since, backSince: phaseSince })
     ) {
       isPending = true

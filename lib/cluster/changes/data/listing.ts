@@ -59,6 +59,7 @@ export const parseDataListing = (output: string): DataListing => {
     folders: {},
     births: {},
     container: /^container ([0-9a-f]{64})$/m.exec(output)?.[1],
+    mounted: [...output.matchAll(/^mounted (\/.{0,400})$/gm)].map(([, path]) => path!),
     hasServer: /^server \w/m.test(output) || undefined,
     hasLargeDisk: /^large$/m.test(output) || undefined,
     ...parseRuns(output),

@@ -1,5 +1,5 @@
 /** Tells from a record and a later listing whether a service runs without the data that it had. Pure. */
-import { dirname } from 'node:path'
+import { basename, dirname } from 'node:path'
 import { isBelow } from '../../../base/sanitize.ts'
 import { BURST, hasLostMost, isGone, listLasting } from './compare.ts'
 import type { DataFile, DataListing, DataRecord, MissingData } from './types.ts'
@@ -33,6 +33,23 @@ const listReplaced = (
     (path) =>
       isNewFolder(dirname(path)) ||
       (reborn.includes(path) && (reborn.length >= BURST || files[path]!.content?.schema)),
+  )
+}
+
+/** A container that was made again may have a new volume. The old one is then out of its reach, unless it was copied there. */
+export const listAbandoned = (
+  { places, files }: Pick<DataRecord, 'places' | 'files'>,
+  { container, mounted = [], files: present }: DataListing,
+): string[] => {
+  const isMounted = (path: string): boolean => mounted.some((one) => isBelow(path, one))
+  const added = Object.keys(present).filter((path) => isMounted(path) && !files[path])
+  const isCopied = (path: string): boolean =>
+    added.some((one) => basename(one) === basename(path) && isCopyOf(files[path]!, present[one]))
+  return places.filter(
+    (place) =>
+      container &&
+      !isMounted(place) &&
+      !listLasting(files).some((path) => isBelow(path, place) && isCopied(path)),
   )
 }
 

@@ -19,7 +19,7 @@ import {
   type MachineAccess,
   readContents,
 } from './listing.ts'
-import { followMissing, keepVanished } from './missing.ts'
+import { followMissing, keepVanished, listAbandoned } from './missing.ts'
 import { readServer } from './tables/reading.ts'
 import type { ServerRecord } from './tables/types.ts'
 import type { DataFile, DataRecord } from './types.ts'
@@ -123,9 +123,11 @@ export const compareWithRecord = async (
 ): Promise<Pick<DataRecord, 'missing' | 'emptied'> & { isPartial: boolean }> => {
   const files = { ...record.missing?.files, ...record.files }
   const present = await listAgain(reach, service, { ...record, files })
+  const places = [...record.places, ...(record.missing?.place ? [record.missing.place] : [])]
+  const reached = dropBelow(present, listAbandoned({ places, files }, present))
   const unlisted = present.lacksShares ? (record.shares ?? []) : []
   const program = Object.keys(service.program?.places ?? {})
-  const found = followMissing(dropBelow(record, unlisted), present, program, at)
+  const found = followMissing(dropBelow(record, unlisted), reached, program, at)
   const isPartial = unlisted.length > 0 && !record.lacksShares
   return { ...found, missing: found.missing ?? (isPartial ? record.missing : undefined), isPartial }
 }
@@ -174,7 +176,11 @@ export const recordData = async (
   if (hasSupervisor(services)) return
   const key = machineKey(reach.machine)
   const all = Object.fromEntries(
-    Object.entries(store.dataOf(key)).filter(([name]) => services.some((one) => one.name === name)),
+    Object.entries(store.dataOf(key)).filter(
+      // A reported loss outlasts its service, because its end would be told as the return of the data.
+      ([name, [newest]]) =>
+        newest?.missing?.isReported || services.some((one) => one.name === name),
+    ),
   )
   const failures: unknown[] = []
   for (const one of working) {

@@ -139,7 +139,11 @@ if [ "$since" = - ]; then
   names=$(printf '%s\\n' "$chosen" | sed -n 's,.*/,,p')
   [ -z "$names" ] || read_top "$@" | grep -owF -e "$names" | sort -u | sed 's/^/named /'
 elif [ "$kind" = unit ]; then list_runs "$name" "$since" | head -n 20
-else list_container_runs "$name" "$since" "$former"; fi
+else list_container_runs "$name" "$since" "$former"
+  inspect "$name" '{{range .Mounts}}{{println .Source}}{{end}}' | grep '^/' | while read -r path; do
+    echo "mounted $(whole $limit readlink -f "$path")"
+  done
+fi
 echo end`,
 )
 

@@ -45,6 +45,8 @@ export type DataListing = {
   births: Record<string, number>
   /** The id of the container. */
   container?: string | undefined
+  /** The sources of the mounts that the container has now. They are listed only beside a record. */
+  mounted?: string[] | undefined
   /** A database server is among the processes of the service. */
   hasServer?: true | undefined
   /** One of the places lies on a disk or share that may sleep. */
