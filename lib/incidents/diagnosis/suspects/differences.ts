@@ -15,6 +15,8 @@ import { isCleared, type OpenChange, ROUNDING_MS, type SuspectInquiry } from './
 export type DifferenceInquiry = SuspectInquiry & {
   differences: readonly FileDifference[]
   state?: readonly StateDifference[] | undefined
+  /** The suspects of the other services in this machine that belong to the outage. */
+  ofOthers?: readonly OpenChange[] | undefined
   log: string
   failsInside: boolean
 }
@@ -166,7 +168,9 @@ export const joinDifferences = (
   const moved = findMovedProgram(recorded, inquiry)
   if (moved)
     return [toChange([moved], 3, true), ...recorded.filter(({ kind }) => kind !== 'version')]
-  const updates = recorded.filter(({ kind, isOwn }) => kind !== 'files' && isOwn)
+  const updates = [...recorded, ...(inquiry.ofOthers ?? [])].filter(
+    ({ kind, isOwn }) => kind !== 'files' && kind !== 'difference' && isOwn,
+  )
   const isOfUpdate = (one: FileDifference): boolean =>
     (!one.package || one.how === 'closed') &&
     updates.some(({ at, earliest }) => one.at > earliest - UPDATES_MS && one.at < at + UPDATES_MS)

@@ -213,6 +213,7 @@ export const listInsideSuspects = (problem: FailingProblem, scene: OutageScene):
       ...inquiry,
       differences,
       state: comparison?.state,
+      ofOthers: candidates.filter((other) => other.machine === machine),
       log,
       failsInside,
     }))

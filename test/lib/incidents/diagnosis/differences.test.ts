@@ -103,6 +103,8 @@ test('data that an update has moved is not moved back', () => {
   const update = { kind: 'image', subject: 'shop', naming: 0, isOwn: true, at: NOW, earliest: NOW }
   const moved = differ('moved', '/var/lib/shop/v1', { movedTo: '/var/lib/shop/v2' })
   assert.equal(join([moved], { failsInside: true }, [update]), ['image shop 0 own'])
+  // A service that the updated one needs may use the same folder.
+  assert.equal(join([moved], { failsInside: true, ofOthers: [update] }), [])
 })
 
 test('an innocent edit does not hide that a folder above its file was closed', () => {
