@@ -21,7 +21,8 @@ const REFUSALS = {
   'no-baseline':
     'Jarvis cannot compare this machine with its baseline. It may have none, or its disk may be too slow.',
   'no-source':
-    'Neither a copy nor a package has the former content of {subject}. A backup may still have it.',
+    'Jarvis has no source for the former content of {subject}. It takes only code from a backup, because the data there may be outdated.',
+  'not-in-backup': 'The backup does not have {subject} as it last worked.',
   'no-layers': 'Jarvis cannot open the files of the container {subject} for writing.',
   'no-download': 'The package {subject} could not be downloaded.',
   'rule-stays': 'Jarvis could not remove the rule.',

@@ -1,5 +1,6 @@
 /** The read-only script that compares a machine with its baseline. It works in memory, so a full disk does not stop it. */
 import { guestScript } from '../../machine.ts'
+import { CODE, OWN_SETTINGS, TREE } from '../programs/listing.ts'
 import { KEPT_IN } from '../types.ts'
 import { CONTAINERS_IN, IMAGES_IN } from './containers.ts'
 import { LISTING, MOST_ENTRIES } from './listing.ts'
@@ -78,11 +79,17 @@ END {
  * Of a package, only its checksums tell what is right, because it may have been upgraded since.
  * Other files change while their application works, so only code that has shrunk counts as changed there.
  * A link is of no use without its file. A file that another user has owned may be his program, so it gets no bit setuid.
+ * A backup may lack the last write to a file, so it is the source only of code that is older than the start of the service.
  */
 const FIND_SOURCES = String.raw`${PATHS}
 function named(path) { return path in wanted ? path : "/usr" path in wanted ? "/usr" path : "" }
 function package(  name) { name = FILENAME; sub(/.*\//, "", name); sub(/[.][a-z0-9]*$/, "", name); return name }
 function has_source(path) { return path in packed || path in copied || path in program || path in imaged }
+function is_installed(  name) {
+  if ($4 != "f" || $8 > since + 1 || container($3) != "" || top($3, data) != "" || $3 ~ /${OWN_SETTINGS}/) return 0
+  name = tolower($3)
+  return $3 in loaded || name ~ /${CODE}/ || $3 ~ /${TREE}/ || (name ~ /\/s?bin\/[^\/]*$/ && $5 ~ /[57]..$/)
+}
 function follow(link, target) {
   if (target !~ /^\//) target = above(link) "/" target
   while (sub(/\/[^\/]*\/[.][.]\//, "/", target)) continue
@@ -94,7 +101,8 @@ FILENAME ~ /diversions$/ { diverted[named($0)]; next }
 FILENAME == "copies" { if ($1 in wanted && wanted[$1] == $2 FS $3) copied[$1]; next }
 FILENAME == "images" { if ($1 in wanted && wanted[$1] == $5 FS $6) imaged[$1]; next }
 FILENAME ~ /manifest$/ {
-  if ($1 != "data" && $5 in wanted && wanted[$5] == $2 FS $3) { program[$5] = above(FILENAME) "/program.tar.gz"; if ($1 != "asset") is_code[$5] }
+  if ($1 == "data") data[$5]
+  else if ($5 in wanted && wanted[$5] == $2 FS $3) { program[$5] = above(FILENAME) "/program.tar.gz"; if ($1 != "asset") is_code[$5] }
   next
 }
 FILENAME ~ /list$/ { if (named($0) != "") listed[named($0)] = package(); next }
@@ -102,7 +110,7 @@ FILENAME ~ /list$/ { if (named($0) != "") listed[named($0)] = package(); next }
 END {
   for (row = 1; row <= count; row++) {
     $0 = rows[row]
-    if ($1 == "changed" && ($4 == "l" ? $3 in listed : !($3 in packed || $3 in copied || ($11 < $7 && ($3 in is_code || $3 in loaded || $3 in imaged))))) continue
+    if ($1 == "changed" && ($4 == "l" ? $3 in listed : !($3 in packed || $3 in copied || ($11 < $7 && ($3 in is_code || $3 in loaded || $3 in imaged || is_installed()))))) continue
     if ($1 == "deleted" && $4 == "l" && follow($3, $7) in deleted && !has_source(follow($3, $7))) print $0, "none"
     else if ($1 == "closed" && $4 == "f" && length($5) > 3 && $6 != $10) print $0, "none"
     else if ($1 == "moved" || $1 == "closed" || $4 != "f") print $0, "baseline", listed[$3]
@@ -110,7 +118,7 @@ END {
     else if ($3 in copied) print $0, "copy"
     else if ($3 in imaged) print $0, "image", "", "${IMAGES_IN}" substr($3, ${CONTAINERS_IN.length + 1})
     else if ($3 in program) print $0, "program", program[$3], substr($3, 2)
-    else print $0, "none"
+    else print $0, is_installed() ? "backup" : "none"
   }
 }`
 
@@ -194,17 +202,22 @@ const COMPARE_CONTAINERS = `compare_containers() {
   done <${CONTAINERS_IN}/.open
 }`
 
-const SUM_UP = String.raw`sum_up() {
-  awk -F "$tab" '$13 == "package" && !seen[$14]++ { print $14 }' rows | head -n ${MOST_PACKAGES} |
-    while read -r name; do printf '%s\t%s\n' "$name" "$(find_deb "$name")"; done >debs
+/** The file of a package that cannot be had is left to a backup, and keeps its checksum. */
+const CHECK_PACKAGES = `check_packages() {
+  awk -F "$tab" '$13 == "package" && !seen[$14]++ { print $14 }' damaged | head -n ${MOST_PACKAGES} |
+    while read -r name; do [ -z "$(find_deb "$name")" ] || echo "$name"; done >debs
+  awk '${PATHS} FILENAME == "debs" { debs[$0]; next } $13 == "package" && !($14 in debs) { $13 = "backup" } 1' debs damaged
+}`
+
+const SUM_UP = `sum_up() {
   list_occupied >occupied
   awk '${PATHS}
-    FILENAME == "debs" { debs[$1] = $2; next }
     FILENAME == "occupied" { occupied[$0]; next }
     FILENAME == "loaded" { if (!seen[$0]++) loaded[$2] = loaded[$2] " " $1; next }
     {
       group = $1 FS $2; count[group]++; to[group] = $1 == "changed" && $4 == "l" ? $7 : $12
-      lacking[group] += $13 == "none" || ($13 == "package" && debs[$14] == "") || ($1 == "moved" && $2 in occupied)
+      if ($13 == "none" || ($1 == "moved" && $2 in occupied)) { lacking[group]++; is_lost[group] }
+      if ($13 == "backup") { lacking[group]++; if ($8 >= written[group] + 0) written[group] = $8 }
       if ($1 == "changed" && $4 == "f" && $11 < $7) has_shrunk[group] = 1
       if ($13 != "program" && $4 != "d" && $14 != "") package[group] = $14
       if ($3 in loaded && length(units[group]) < 500) units[group] = units[group] loaded[$3]
@@ -212,8 +225,8 @@ const SUM_UP = String.raw`sum_up() {
     }
     END {
       for (group in count)
-        print units[group] != "" ? 0 : lacking[group] ? 3 : group ~ /^deleted/ ? 2 : 1, dated[group], group, count[group], lacking[group], has_shrunk[group] + 0, package[group], units[group], to[group]
-    }' debs occupied loaded rows | sort | head -n ${MOST_GROUPS} | cut -f 2- >sums
+        print units[group] != "" ? 0 : lacking[group] ? 3 : group ~ /^deleted/ ? 2 : 1, dated[group], group, count[group], lacking[group] + 0, has_shrunk[group] + 0, package[group], units[group], to[group], (group in is_lost ? "" : written[group])
+    }' occupied loaded rows | sort | head -n ${MOST_GROUPS} | cut -f 2- >sums
   cut -f 1 sums | each stat -c "%n$tab%Z" >dates
   awk '${PATHS} FILENAME == "dates" { time[$1] = $2; next } { $1 = "differs" FS time[$1]; print }' dates sums
 }`
@@ -224,7 +237,7 @@ const SUM_UP = String.raw`sum_up() {
  * of the present folder. A mount hides what lies below it, but /run is where the containers are shown.
  * It fails without a baseline that can be read, or if the listing was cut.
  */
-export const COMPARE = String.raw`${[LISTING, FIND_DEB, MERGE_ACCOUNTS, DROP_SOUND, LIST_OCCUPIED, FIND_GROUPS, DIFFER, COMPARE_CONTAINERS, SUM_UP].join('\n')}
+export const COMPARE = String.raw`${[LISTING, FIND_DEB, MERGE_ACCOUNTS, DROP_SOUND, LIST_OCCUPIED, FIND_GROUPS, DIFFER, COMPARE_CONTAINERS, CHECK_PACKAGES, SUM_UP].join('\n')}
 compare() {
   cd -P ${BASELINES_IN} && can_list && work=$(mktemp -d /run/jarvis-baseline.XXXXXX) || return
   trap 'rm -rf "$work"' EXIT
@@ -242,9 +255,9 @@ compare() {
   find copy -type f -exec stat -c "%n$tab%s$tab%Y" {} + | cut -c 5- >copies
   sources=$(find ${KEPT_IN}/versions -maxdepth 2 -name manifest
     find /var/lib/dpkg -maxdepth 1 -name diversions; find /var/lib/dpkg/info -name '*.list' -o -name '*.md5sums')
-  awk '${FIND_SOURCES}' groups loaded copies images $sources >sourced || return
+  awk -v since="$1" '${FIND_SOURCES}' groups loaded copies images $sources >sourced || return
   merge_accounts
-  drop_sound >rows && date '+now %s' && sum_up
+  drop_sound >damaged && check_packages >rows && date '+now %s' && echo "taken $taken" && sum_up
 }`
 
 /** Takes the time in seconds since which the first baseline counts. The running state goes by the newest one. */

@@ -25,6 +25,8 @@ export type FileDifference = {
   /** The number of its files, links and folders, and of those for which nothing has the former content. */
   count: number
   lacking: number
+  /** A backup may have all that is lacking: it was last written at `writtenAt`, and the baseline has seen it at `seenAt`. */
+  former?: { writtenAt: number; seenAt: number } | undefined
   hasShrunk: boolean
   package?: string | undefined
   /** These units ran code from it when the baseline was taken. */

@@ -10,7 +10,7 @@ const SOURCE_FOLDERS = 'src|lib|dist|build|app|server|node_modules'
 export const OWN_SETTINGS = String.raw`\/(config([.]inc)?[.]php|sites\/[^\/]+\/settings[.]php|local[._-](settings|config)[.][a-z]+|(settings|config)[._-]local[.][a-z]+|(settings|conf|config)\/local[.][a-z]+)$`
 
 /** Only a file with such a name can be code. Whether it is data all the same depends on who has written it. */
-const CODE =
+export const CODE =
   '[.]([cm]?js|[jt]sx|d[.]ts|vue|py|php|rb|lua|sh|css|map|wasm|node|dll|pdb|[jw]ar|so([.][0-9.]+)?|appimage)$'
 const MANIFEST =
   '^(package(-lock)?[.]json|pnpm-.*[.]yaml|(yarn|uv|composer|gemfile)[.]lock|pyproject[.]toml|pyvenv[.]cfg|requirements[.]txt|version)$|[.](deps|runtimeconfig)[.]json$'

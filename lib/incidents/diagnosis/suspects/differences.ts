@@ -19,6 +19,7 @@ export type DifferenceInquiry = SuspectInquiry & {
   ofOthers?: readonly OpenChange[] | undefined
   log: string
   failsInside: boolean
+  isInBackup?(one: FileDifference): boolean
 }
 
 /** An updater replaces and moves files for about this long around the time that its version gets. */
@@ -26,6 +27,9 @@ const UPDATES_MS = minutes(10)
 /** No package may need these files (Debian Policy 12.3). */
 const DOCUMENTS = '/usr/share/doc'
 const OF_DOCKER = /^(?:docker|containerd|runc)/
+
+const hasSource = (one: FileDifference, { isInBackup }: DifferenceInquiry): boolean =>
+  one.lacking === 0 || isInBackup?.(one) === true
 
 /** A loader names a library by its link, such as libz.so.1 for libz.so.1.3, and Python a module with dots. */
 const isMeant = (word: string, { path: whole, how }: FileDifference): boolean => {
@@ -60,7 +64,7 @@ const rateNaming = (one: FileDifference, inquiry: DifferenceInquiry): number => 
   const isModule = flaw?.kind === 'missing-program' && basename(one.path).split('.')[0] === subject
   if (isModule || (subject && isMeant(subject, one))) return 3
   if (names(error)) return 2
-  return one.lacking === 0 && names(log) ? 1 : 0
+  return hasSource(one, inquiry) && names(log) ? 1 : 0
 }
 
 const isUsed = (one: FileDifference, inquiry: DifferenceInquiry): boolean => {
@@ -69,7 +73,7 @@ const isUsed = (one: FileDifference, inquiry: DifferenceInquiry): boolean => {
   const mayBeUpgraded = one.how === 'deleted' && one.lacking > 0 && /\.so[.\d]*$/.test(one.path)
   if (one.loadedBy.includes(name)) return !mayBeUpgraded || rateNaming(one, inquiry) > 0
   // What an application deletes of its own data looks like any other loss.
-  if (one.lacking > 0) return false
+  if (!hasSource(one, inquiry) || mayBeUpgraded) return false
   if (splitPath(one.path).container) return true
   const needsDocker = kind === 'container' || name === 'docker.service'
   if (needsDocker && [...one.loadedBy, one.package ?? ''].some((word) => OF_DOCKER.test(word)))
@@ -84,7 +88,12 @@ const isLoss = ({ how, path, hasShrunk, lacking }: FileDifference): boolean =>
   lacking === 0 &&
   (how === 'deleted' || hasShrunk || (how === 'changed' && ACCOUNT_FILES.includes(path)))
 
-const toChange = (group: readonly FileDifference[], naming: number, isOwn: boolean): OpenChange => {
+const toChange = (
+  group: readonly FileDifference[],
+  naming: number,
+  isOwn: boolean,
+  canRevert = true,
+): OpenChange => {
   const { movedTo, at } = group[0]!
   const { path, container } = splitPath(group[0]!.path)
   const how = group.every((one) => one.how === group[0]!.how) ? group[0]!.how : 'changed'
@@ -102,7 +111,7 @@ const toChange = (group: readonly FileDifference[], naming: number, isOwn: boole
     earliest: Math.min(...group.map((one) => one.at)),
     naming,
     isOwn,
-    canRevert: group.every(({ lacking }) => lacking === 0),
+    canRevert,
   }
 }
 
@@ -126,7 +135,7 @@ const groupRelated = (related: readonly FileDifference[], inquiry: DifferenceInq
     if (group) group.all.push(one)
     else groups.push({ all: [one], naming })
   }
-  return groups.map(({ all, naming }) => toChange(all, naming, true))
+  return groups.map(({ all, naming }) => toChange(all, naming, true, hasSource(all[0]!, inquiry)))
 }
 
 /** An edit of a file says nothing about the permissions of the folders above it. */
@@ -139,9 +148,9 @@ const covers = (
   (how !== 'closed' || recorded === 'permissions' || subject === path)
 
 /** The record knows each save of a file, so it has the better way back, unless it lacks the content or sees only a part of a folder. */
-const givesWay = (recorded: OpenChange, one: FileDifference): boolean =>
+const givesWay = (recorded: OpenChange, one: FileDifference, inquiry: DifferenceInquiry): boolean =>
   covers(one, recorded) &&
-  one.lacking === 0 &&
+  (recorded.canRevert ? one.lacking === 0 : hasSource(one, inquiry)) &&
   (one.how === 'moved' || (one.how === 'deleted' && one.count > 1) || !recorded.canRevert)
 
 /** The record takes a program whose folder was moved for a removed version. */
@@ -180,13 +189,13 @@ export const joinDifferences = (
       !isBelow(splitPath(one.path).path, DOCUMENTS) &&
       !isCleared(one.at, inquiry) &&
       !isOfUpdate(one) &&
-      recorded.every((change) => !covers(one, change) || givesWay(change, one)),
+      recorded.every((change) => !covers(one, change) || givesWay(change, one, inquiry)),
   )
   const isNamed = (one: FileDifference): boolean =>
     rateNaming(one, inquiry) > 0 &&
-    (one.lacking === 0 || inquiry.flaw?.kind.startsWith('missing') === true)
+    (hasSource(one, inquiry) || inquiry.flaw?.kind.startsWith('missing') === true)
   const related = open.filter((one) => isNamed(one) || isUsed(one, inquiry))
-  const kept = recorded.filter((change) => !related.some((one) => givesWay(change, one)))
+  const kept = recorded.filter((change) => !related.some((one) => givesWay(change, one, inquiry)))
   const found = [...kept, ...groupRelated(related, inquiry)]
   // Jarvis cannot know all that a service opens, so the other losses are suspects if it fails and nothing else has changed.
   if (found.some(({ isOwn, naming }) => isOwn || naming > 0) || !inquiry.failsInside) return found

@@ -1,7 +1,8 @@
 /** Finds the files, packages and images that have changed since a service worked. */
 
 import { minutes } from '../../../base/clock.ts'
-import { isKeyOf } from '../../../base/keys.ts'
+import { isKeyOf, keyOf } from '../../../base/keys.ts'
+import { chooseBackup, dropData } from '../../../cluster/changes/baseline/backups.ts'
 import { findArea, holdsNodeFile } from '../../../cluster/changes/node-files.ts'
 import type { ServiceState } from '../../../cluster/changes/services/types.ts'
 import type { Change, TimeSpan } from '../../../cluster/changes/types.ts'
@@ -202,6 +203,11 @@ export const listInsideSuspects = (problem: FailingProblem, scene: OutageScene):
     const differences = (comparison?.files ?? []).filter(
       ({ path }) => !isKeyOf('node', machine) || !holdsNodeFile(path),
     )
+    const { points = [] } =
+      scene.snapshot.backups.find(({ vmid }) => keyOf('guest', vmid) === machine) ?? {}
+    const backups = points.filter(({ isCorrupt, isOwnerUnknown }) => !isCorrupt && !isOwnerUnknown)
+    const backedUp = differences.filter((one) => chooseBackup([one], backups))
+    const inBackup = dropData(backedUp, changes, machine)
     const log = isOfNeed ? '' : listNewLines(examined, passedAt)
     const failsInside = !isOfNeed && (meaningOf(diagnosis.reason).isBroken || !!loggedFlaw)
     const recordedChanges = listOpenChanges(inquiry).filter(
@@ -216,6 +222,7 @@ export const listInsideSuspects = (problem: FailingProblem, scene: OutageScene):
       ofOthers: candidates.filter((other) => other.machine === machine),
       log,
       failsInside,
+      isInBackup: (one) => inBackup.includes(one),
     }))
       candidates.push({ ...change, machine, isOfNeed })
   }

@@ -1,5 +1,6 @@
 /** The kind that puts groups of files back as the baseline of their machine has them. */
-import { count, someOf } from '../../../base/format.ts'
+import { count, dateTime, someOf } from '../../../base/format.ts'
+import { chooseBackup, dropData } from '../../../cluster/changes/baseline/backups.ts'
 import { parseFileDifferences } from '../../../cluster/changes/baseline/comparisons.ts'
 import {
   describePath,
@@ -8,26 +9,38 @@ import {
 } from '../../../cluster/changes/baseline/containers.ts'
 import { type FileDifference, HOST_NAME_FILE } from '../../../cluster/changes/baseline/types.ts'
 import { holdsNodeFile } from '../../../cluster/changes/node-files.ts'
+import { machineKey } from '../../../cluster/machine.ts'
+import { planCopy } from '../files/backup.ts'
 import { SET_PERMISSIONS } from '../files/permission-scripts.ts'
 import { RETURN_FILES, WRITE_FILES } from '../files/scripts.ts'
 import { locateKept } from '../home-assistant/supervisor.ts'
 import { requireWritable } from '../node/access.ts'
 import { refuse, refuseFor, runScript } from '../run.ts'
 import { toWord } from '../services.ts'
-import type { InGuest, TrialKind, TrialRun } from '../types.ts'
+import type { InGuest, TrialKind, TrialRequest, TrialRun } from '../types.ts'
+import { fetchProgram, type ProgramBackup } from '../versions/program-backup.ts'
 import { compareNow, expireComparison, reaching } from './comparison.ts'
 import {
   EMPTY_FOLDERS,
   KEEP_DIFFERENCES,
   LOAD_HOST_NAME,
   MOVE_FOLDERS,
+  PACK_FORMER,
   SET_TIMES,
 } from './scripts.ts'
 
 type Group = Pick<FileDifference, 'how' | 'path' | 'movedTo' | 'count'>
 
-/** `since` is that of the comparison. `stops` has the services that are stopped for a move, as `KIND:NAME`. */
-export type BaselinePart = { since: number; groups: Group[]; stops: string[] }
+/**
+ * `since` is that of the comparison. `stops` has the services that are stopped for a move, as `KIND:NAME`.
+ * The `args` of the backup are the paths that come from it.
+ */
+export type BaselinePart = {
+  since: number
+  groups: Group[]
+  stops: string[]
+  backup?: ProgramBackup | undefined
+}
 
 const toGroup = ({ how, path, movedTo, count }: Group): Group => ({ how, path, movedTo, count })
 
@@ -42,12 +55,12 @@ const open = (run: TrialRun, { groups }: BaselinePart, mode: 'ro' | 'rw'): Trial
   )
 
 const describeStep = (one: FileDifference): string => {
-  const { how, movedTo = '', count: entries, package: name } = one
+  const { how, movedTo = '', count: entries, lacking, package: name } = one
   const path = describePath(one.path)
   if (how === 'moved') return `move ${splitPath(movedTo).path} back to ${path}`
   if (how === 'closed') return `give ${path} its former owner and mode`
   const below = entries > 1 ? ` with the ${count(entries - 1, 'entry', 'entries')} in it` : ''
-  return `put back ${path}${below}${name ? ` from the package ${name}` : ''}`
+  return `put back ${path}${below}${name && !lacking ? ` from the package ${name}` : ''}`
 }
 
 /** A node's own files take effect in their own ways, and some need the timer that takes them back. */
@@ -57,16 +70,38 @@ const requirePlainFile = (at: InGuest, path: string): void => {
     throw refuse('closed-file', `${path} belongs to the node itself. Revert its change instead.`)
 }
 
+const planBackup = async (
+  request: TrialRequest,
+  groups: readonly FileDifference[],
+): Promise<ProgramBackup | undefined> => {
+  if (groups.length === 0) return undefined
+  const { site, guest, backup: wanted } = request
+  const known = groups.filter(({ former }) => former)
+  const code = dropData(known, site.changes, machineKey(guest.ref))
+  const lost = groups.find((one) => !code.includes(one))
+  const all = lost ? [] : await request.findBackups()
+  const allowed = all.filter(({ volid }) => !wanted || volid === wanted)
+  const backup = chooseBackup(groups, allowed)
+  if (!backup) throw refuseFor('no-source', (lost ?? groups[0]!).path)
+  await planCopy(request, backup.volid)
+  return { volid: backup.volid, at: backup.at, args: groups.map(({ path }) => path) }
+}
+
 const plan: TrialKind<BaselinePart>['plan'] = async (request) => {
   const { differences: paths, service } = request
   if (!paths) return undefined
   const { since, files } = await compareNow(request)
   const groups = files.filter(({ path }) => paths.includes(path))
   if (groups.length === 0) return undefined
-  for (const { path, movedTo = path, lacking } of groups) {
+  for (const { path, movedTo = path } of groups)
     for (const one of [path, movedTo]) requirePlainFile(request, one)
-    if (lacking > 0) throw refuseFor('no-source', path)
-  }
+  const backup = await planBackup(
+    request,
+    groups.filter(({ lacking }) => lacking > 0),
+  )
+  const source = backup
+    ? ` It starts the backup of ${dateTime(backup.at, request.services.timeZone)} without a network, and takes only ${someOf(backup.args)} from it.`
+    : ''
   const steps = groups.map(describeStep)
   const moved = groups.filter(({ how }) => how === 'moved').map(({ path }) => path)
   const stops = service && moved.length > 0 ? [toWord(service)] : []
@@ -76,10 +111,10 @@ const plan: TrialKind<BaselinePart>['plan'] = async (request) => {
       ? ` It stops ${someOf(containers)} for that, and all other files in there stay.`
       : ''
   return {
-    part: { since, groups: groups.map(toGroup), stops },
+    part: { since, groups: groups.map(toGroup), stops, backup },
     title: `Put back ${someOf([...new Set(groups.map(({ path }) => describePath(path)))])}`,
     button: 'Put back',
-    summary: `Jarvis will ${someOf(steps)}.${kept} It keeps what it replaces in ${locateKept(request)}.`,
+    summary: `Jarvis will ${someOf(steps)}.${source}${kept} It keeps what it replaces in ${locateKept(request)}.`,
     calls: steps,
     starts: containers.map((name) => ({ kind: 'container', name, how: 'restart' })),
     warnings: moved.map(
@@ -92,6 +127,7 @@ const plan: TrialKind<BaselinePart>['plan'] = async (request) => {
 export const baselineKind: TrialKind<BaselinePart> = {
   plan,
   async keep(run, part) {
+    if (part.backup) await fetchProgram(run, part.backup, PACK_FORMER)
     const words = part.groups.map(({ how, path }) => `${how}:${path}`)
     const output = await runScript(open(run, part, 'ro'), KEEP_DIFFERENCES, [
       run.folder,
@@ -112,7 +148,9 @@ export const baselineKind: TrialKind<BaselinePart> = {
     const run = open(given, part, 'rw')
     const written = listPaths(part, 'deleted', 'changed')
     if (written.length > 0) await runScript(run, WRITE_FILES, [run.folder, ...written])
-    const cut = listPaths(part, 'changed').filter((path) => splitPath(path).container)
+    const cut = listPaths(part, 'changed').filter(
+      (path) => splitPath(path).container || part.backup?.args.includes(path),
+    )
     if (cut.length > 0) await runScript(run, SET_TIMES, [run.folder, ...cut])
     if (listPaths(part, 'closed').length > 0)
       await runScript(run, SET_PERMISSIONS, [run.folder, 'new'])

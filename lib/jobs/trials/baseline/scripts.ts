@@ -5,6 +5,7 @@ import { guestScript } from '../../../cluster/machine.ts'
 import { CONTROL_SERVICE } from '../../../cluster/service-control.ts'
 import { FILE_FUNCTIONS } from '../files/scripts.ts'
 import { PRELUDE } from '../run.ts'
+import { FETCHED } from '../versions/program-backup.ts'
 
 /** `unpack SOURCE ARCHIVE` takes the members on its input out of a package or a kept program. */
 const UNPACK = `untar() { tar -x -C "$folder/unpacked" --no-recursion --no-unquote --verbatim-files-from -T "$work/members" "$@"; }
@@ -19,16 +20,26 @@ unpack() (
   dpkg-deb --fsys-tarfile "$file" | untar -f -
 )`
 
+/** This runs in the copy of a backup. Only plain files are packed, so that nothing is unpacked through a link. */
+export const PACK_FORMER = `keep() (
+  IFS='
+'
+  names=$(find "$@" -xdev -name '*[[:cntrl:]]*' -prune -o -type f -print | cut -c 2-)
+  tar -C / -czf "$PWD/files.tar.gz" -- $names
+)`
+
 /** The shell's `read` skips empty fields between tabs, so these get a dash. */
 const BUILD = `build() {
-  awk -F "$tab" -v OFS="$tab" '$1 ~ /deleted|changed/ { for (i = 1; i <= 16; i++) if ($i == "") $i = "-"; print $3, $4, $5, $6, $7, $13, $15, $16 }' chosen |
-    while IFS=$tab read -r path type mode owner size source member sum; do
+  awk -F "$tab" -v OFS="$tab" '$1 ~ /deleted|changed/ { for (i = 1; i <= 16; i++) if ($i == "") $i = "-"; print $3, $4, $5, $6, $7, $8, $13, $15, $16 }' chosen |
+    while IFS=$tab read -r path type mode owner size time source member sum; do
       new=$folder/new$path
       [ -d "\${new%/*}" ] || mkdir -p "\${new%/*}"
       case $type$source in
         d*) mkdir "$new" ;;
         l*) ln -s -- "$size" "$new" ;;
         fcopy) mv "copy$path" "$new" ;;
+        fbackup) [ "$(stat -c '%s %Y' "$fetched$path")" = "$size $time" ] && mv "$fetched$path" "$new" &&
+          { [ "$sum" = - ] || [ "$(md5sum <"$new")" = "$sum  -" ]; } ;;
         fimage) cp -pP "$member" "$new" ;;
         *) [ ! -L "$folder/unpacked/$member" ] && mv "$folder/unpacked/$member" "$new" &&
           if [ "$source" = package ]; then [ "$(md5sum <"$new")" = "$sum  -" ]; else [ "$(stat -c %s "$new")" = "$size" ]; fi
@@ -37,23 +48,26 @@ const BUILD = `build() {
 }`
 
 /**
- * Takes the folder of the job, the time for `compare`, and `HOW:PATH` for each group. It prints the comparison, and
- * leaves new/ and files/ as `KEEP_FILES` does, the list of `KEEP_PERMISSIONS`, and the list `moves`.
+ * Takes the folder of the job, the time for `compare`, and `HOW:PATH` for each group. Files from a backup lie in that folder already.
+ * It prints the comparison, and leaves new/ and files/ as `KEEP_FILES` does, the list of `KEEP_PERMISSIONS`, and the list `moves`.
  */
 export const KEEP_DIFFERENCES = guestScript(
   'baseline-keep',
   `${[FILE_FUNCTIONS, COMPARE, UNPACK, BUILD].join('\n')}
 folder=$1 since=$2; shift 2
 give_up() { rm -rf "$folder"; refuse "$@"; }
-rm -rf "$folder" && mkdir -p "$folder/unpacked" || refuse no-room "$folder"
+fetched=$folder/${FETCHED}
+find "$folder" -mindepth 1 -maxdepth 1 ! -name ${FETCHED} -exec rm -rf {} +
+mkdir -p "$folder/unpacked" || refuse no-room "$folder"
 compare "$since" || give_up no-baseline
+[ ! -d "$fetched" ] || tar -C "$fetched" -xzf "$fetched/files.tar.gz" || give_up no-room "$folder"
 printf '%s\\n' "$@" | awk -F "$tab" 'FILENAME != "rows" { wanted[$0]; next } $1 ":" $2 in wanted' - rows >chosen
 awk -F "$tab" '$13 ~ /package|program/ && !seen[$14]++ { print $13, $14 }' chosen | while read -r source archive; do
-  awk -F "$tab" -v archive="$archive" '$13 != "baseline" && $14 == archive { print $15 }' chosen | unpack "$source" "$archive"
+  awk -F "$tab" -v archive="$archive" '$13 ~ /package|program/ && $14 == archive { print $15 }' chosen | unpack "$source" "$archive"
 done
 [ ! -s "$folder/unpacked/.failed" ] || give_up no-download "$(head -n 1 "$folder/unpacked/.failed")"
-failed=$(build) || give_up no-source "$failed"
-rm -rf "$folder/unpacked"
+failed=$(build) || { [ ! -d "$fetched" ] || give_up not-in-backup "$failed"; give_up no-source "$failed"; }
+rm -rf "$folder/unpacked" "$fetched"
 awk -F "$tab" '$1 == "closed" { print $10, $9, $6, $5, $3 }' chosen >"$folder/permissions" &&
   awk -F "$tab" '$1 == "moved" && !seen[$2]++ { print $12 FS $2 }' chosen >"$folder/moves" || give_up no-room "$folder"
 for group; do
@@ -122,7 +136,7 @@ done
 echo end`,
 )
 
-/** Takes the folder of the job and the paths. A file counts as that of its image only while it has the time of that one. */
+/** Takes the folder of the job and the paths. A file counts as that of an image or backup only while it has the time of that one. */
 export const SET_TIMES = guestScript(
   'baseline-times',
   `${FILE_FUNCTIONS}

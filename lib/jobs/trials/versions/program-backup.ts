@@ -1,4 +1,4 @@
-/** Without a kept copy, Jarvis starts a backup without a network, keeps the program there, and brings that copy into the guest. */
+/** Without a kept copy, Jarvis starts a backup without a network, packs a program or some of its files there, and brings them into the guest. */
 import { hours } from '../../../base/clock.ts'
 import type { WorkingVersion } from '../../../cluster/changes/working-version.ts'
 import { guestScript, hasEnded, nodeMachine, runOn } from '../../../cluster/machine.ts'
@@ -16,15 +16,16 @@ const PARCEL = '/var/tmp/jarvis-program'
 /** A guest agent takes about this much at once. */
 const CHUNK_KIB = 256
 
-/** The keeper refuses another version than the wanted one. */
-const KEEP_IN_COPY = guestScript(
-  'program-from-copy',
-  `${PRELUDE}
-${programKeeper.functions}
+/** `functions` has `keep`, which fills the present folder, and fails if the backup lacks what its arguments ask for. */
+const keepInCopy = (functions: string): string =>
+  guestScript(
+    'program-from-copy',
+    `${PRELUDE}
+${functions}
 rm -rf ${PARCEL} && mkdir ${PARCEL} && cd ${PARCEL} && keep "$@" || exit
-find . -type f -printf 'file %f %s\\n'
+find . -type f -exec stat -c 'file %n %s' {} + | sed 's, [.]/, ,'
 echo end`,
-)
+  )
 
 /** Takes a file of the parcel and the number of a chunk. */
 const READ_CHUNK = guestScript(
@@ -46,7 +47,8 @@ echo end`,
 const PIPE = `# jarvis program-pipe
 $1 tar -C ${PARCEL} -c . | $2 tar -C "$3" -x && echo end`
 
-export const locateFetched = ({ folder }: TrialRun): string => `${folder}/program-from-backup`
+export const FETCHED = 'program-from-backup'
+export const locateFetched = ({ folder }: TrialRun): string => `${folder}/${FETCHED}`
 
 /** Returns the newest backup from the time of this version. `updatedAt` is in ms. */
 export const findProgramBackup = async (
@@ -82,13 +84,14 @@ const copyInChunks = async (
 export const fetchProgram = async (
   run: TrialRun,
   { volid, args }: ProgramBackup,
+  functions = programKeeper.functions,
 ): Promise<void> => {
   const { site, step } = run
   const guest = requireGuest(run)
   step.report('takes the program from the backup')
   const copy = await bootCopy(run, volid)
   const limits = { timeoutMs: hours(1), signal: step.signal }
-  const { stdout } = await runOn(site.ssh, copy, { script: KEEP_IN_COPY, args, ...limits })
+  const { stdout } = await runOn(site.ssh, copy, { script: keepInCopy(functions), args, ...limits })
   if (!hasEnded(stdout))
     throw refuse(
       'backup',

@@ -36,7 +36,11 @@ const describeDisk = (): string =>
 
 const site = {
   clock: { now: Date.now },
-  changes: { surveyOf: () => undefined, copies: { identify: (sum) => sum } },
+  changes: {
+    surveyOf: () => undefined,
+    versions: { dataOf: () => ({}) },
+    copies: { identify: (sum) => sum },
+  },
   insideOf: () => undefined,
   ssh: { exec: async (_, [, , script, , ...args]) => ({ stdout: sh(script, ...args) }) },
 }
@@ -44,6 +48,7 @@ const run = {
   site,
   guest: { label: 'pve', ref: { kind: 'node', node: 'pve' } },
   folder: '/var/backups/job',
+  findBackups: async () => [],
 }
 const plan = (...differences: string[]) => baselineKind.plan({ ...run, differences })
 const listRule = (work: Promise<unknown>) =>

@@ -1,8 +1,12 @@
-/** Puts back the files of containers, and those of a machine with BusyBox, in a real shell with real overlays. */
+/** Puts files back from images and from backups, also with BusyBox, in a real shell with real overlays. */
 import * as assert from 'uvu/assert'
+import { chooseBackup, dropData } from '../../../../lib/cluster/changes/baseline/backups.ts'
+import { guestScript } from '../../../../lib/cluster/machine.ts'
 import { compareNow } from '../../../../lib/jobs/trials/baseline/comparison.ts'
 import { baselineKind } from '../../../../lib/jobs/trials/baseline/kind.ts'
+import { PACK_FORMER } from '../../../../lib/jobs/trials/baseline/scripts.ts'
 import { createUndoKind } from '../../../../lib/jobs/trials/undo.ts'
+import { locateFetched } from '../../../../lib/jobs/trials/versions/program-backup.ts'
 import { TAKE_BASELINE } from '../../../../lib/jobs/versions/baseline-script.ts'
 import { openBaselineRoot } from '../../../support/baseline-root.ts'
 import { missing, suiteNeeding } from '../../../support/requirements.ts'
@@ -44,6 +48,7 @@ const run = {
   guest: { label: 'pve', ref: { kind: 'node', node: 'pve' } },
   folder: '/var/backups/job',
   step: { save: () => {} },
+  findBackups: async () => [],
 }
 const plan = (...differences: string[]) => baselineKind.plan({ ...run, differences })
 const listGroups = async (): Promise<string[]> =>
@@ -174,6 +179,79 @@ test('a folder has not moved out of its container', async () => {
   open('gnu')
   inWiki('mv app/pages /opt')
   assert.equal(await listGroups(), [`deleted ${WIKI}/app/pages`])
+})
+
+const TOOL = `umask 022; mkdir -p /opt/tool/bin /opt/tool/lib; cd /opt/tool
+  for name in bin/tool 'lib/a b.py' lib/c.py notes.txt post.php; do seq 50 >"$name"; done; chmod 755 bin/tool
+  find . ! -name post.php -exec touch -d '1 day ago' {} +`
+const startedAt = (): number => Math.floor(Date.now() / 1000) - 600
+const compareSinceStart = async () => {
+  const surveyor = { comparisons: { of: () => ({ since: startedAt() }) } }
+  const site = { ...run.site, changes: { ...run.site.changes, surveyor } }
+  return (await compareNow({ ...run, site })).files
+}
+/** The same disk plays the copy of the backup, before it is damaged. */
+const pack = (...paths: string[]): string =>
+  sh(
+    guestScript('pack', `set -f; ${PACK_FORMER}; mkdir -p "$1"; cd "$1"; shift; keep "$@"`),
+    locateFetched(run),
+    ...paths,
+  )
+
+for (const programs of ['gnu', 'busybox'] as const)
+  test(`with ${programs}, code comes from a backup only as the baseline has it`, async () => {
+    open(programs)
+    sh(`${TOOL}; rm -r /var/backups/jarvis-kept`)
+    take()
+    const paths = ['/opt/tool/bin/tool', '/opt/tool/lib']
+    const describe = (): string => sh(`cd /opt; ${DESCRIBE.replace('app*', 'tool')}`)
+    const sound = describe()
+    const keepAfter = async (script: string) => {
+      sh(script)
+      pack(...paths)
+      sh('cd /opt/tool; rm -r lib; : >bin/tool')
+      const groups = (await compareSinceStart()).filter(({ path }) => paths.includes(path))
+      const part = { since: startedAt(), groups, stops: [] }
+      return { part, rule: await listRule(baselineKind.keep(run, part)) }
+    }
+    sh('cp -a /opt/tool /tmp')
+    assert.is((await keepAfter('touch /opt/tool/lib/c.py')).rule, 'not-in-backup')
+    const { part, rule } = await keepAfter('rm -r /opt/tool; cp -a /tmp/tool /opt')
+    assert.is(rule, 'none')
+    const damaged = describe()
+    await baselineKind.change(run, part)
+    assert.is(describe(), sound)
+    await undo(part)
+    assert.is(describe(), damaged)
+  })
+
+test('a backup is no source of data, nor if it is older than the file or newer than its loss', async () => {
+  open('gnu')
+  sh(`${TOOL}; rm -r /var/backups/jarvis-kept`)
+  take()
+  sh('cd /opt/tool; rm bin/tool lib/c.py notes.txt post.php')
+  const lost = await compareSinceStart()
+  const choose = (hoursAgo: number[], files = {}, program = {}): string[] => {
+    const records = {
+      surveyOf: () => ({ services: [{ program }] }),
+      versions: { dataOf: () => ({ tool: [{ files, loadedAt: 50_000 }] }) },
+    }
+    const backups = hoursAgo.map((ago) => ({ ago, at: Date.now() - ago * 3_600_000 }))
+    return dropData(lost, records, 'guest/1')
+      .flatMap((one) => {
+        const backup = chooseBackup([one], backups)
+        return backup ? `${one.path} ${backup.ago}` : []
+      })
+      .sort()
+  }
+  assert.equal(choose([-1, 2, 5, 30]), ['/opt/tool/bin/tool 2', '/opt/tool/lib/c.py 2'])
+  assert.equal(choose([-1, 30]), [])
+  const beside = (file) => choose([2], { '/opt/tool/lib/new.py': file }).length
+  assert.equal(
+    [{ isWrittenAtWork: true }, { writtenAt: 60 }, { writtenAt: 40 }].map(beside),
+    [1, 1, 2],
+  )
+  assert.equal(choose([2], {}, { isSite: true, places: { '/opt/tool': '' } }), [])
 })
 
 test.run()

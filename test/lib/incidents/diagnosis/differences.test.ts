@@ -58,6 +58,14 @@ test('a file in a container is a suspect only for that container, which names it
   assert.equal(join(lost, { failsInside: true, error: 'cannot open /srv/index' }), [])
 })
 
+test('code that only a backup has goes back if the log names it, and is no guess otherwise', () => {
+  const lost = [differ('deleted', '/usr/local/share/jars.rb', { lacking: 1 })]
+  const inquiry = { service, differences: lost, error: '', log: '', failsInside: true }
+  const list = (more) =>
+    joinDifferences([], { ...inquiry, isInBackup: () => true, ...more }).map((one) => one.canRevert)
+  assert.equal([list({}), list({ log: 'cannot load /usr/local/share/jars.rb' })], [[], [true]])
+})
+
 test('noise, deleted data and what a start has proved are no suspects', () => {
   const noise = [
     differ('deleted', '/usr/share/doc/shop/README', { package: 'shop' }),

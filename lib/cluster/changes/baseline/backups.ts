@@ -1,0 +1,48 @@
+/** Chooses the backup from which a difference can go back, if nothing in its machine has the former content. Pure. */
+import { dirname, extname } from 'node:path'
+import { seconds } from '../../../base/clock.ts'
+import { isBelow } from '../../../base/sanitize.ts'
+import type { Changes } from '../changes.ts'
+import type { FileDifference } from './types.ts'
+
+/**
+ * The name of a file does not tell a post from code. It is data if the application writes it, or others of its kind
+ * beside it. A site writes code all the time.
+ */
+export const dropData = (
+  groups: readonly FileDifference[],
+  { surveyOf, versions }: Pick<Changes, 'surveyOf' | 'versions'>,
+  machine: string,
+): FileDifference[] => {
+  const { services = [], lagMs = 0 } = surveyOf(machine) ?? {}
+  const sites = services.flatMap(({ program }) =>
+    program?.isSite ? Object.keys(program.places) : [],
+  )
+  const records = groups.length > 0 ? Object.values(versions.dataOf(machine)).flat() : []
+  const written = records.flatMap(({ files, loadedAt }) =>
+    Object.entries(files).flatMap(([file, { isWrittenAtWork, writtenAt }]) =>
+      isWrittenAtWork || seconds(writtenAt) + lagMs > loadedAt + seconds(1) ? file : [],
+    ),
+  )
+  const isAlike = (file: string, path: string): boolean =>
+    isBelow(file, path) || (dirname(file) === dirname(path) && extname(file) === extname(path))
+  return groups.filter(
+    ({ path }) =>
+      !sites.some((place) => isBelow(path, place) || isBelow(place, path)) &&
+      !written.some((file) => isAlike(file, path)),
+  )
+}
+
+/** A file may be older than its arrival, and a deletion older than its time, so the backup nearest to the baseline is taken. */
+export const chooseBackup = <Backup extends { at: number }>(
+  groups: readonly FileDifference[],
+  backups: readonly Backup[],
+): Backup | undefined => {
+  const distance = ({ at }: Backup): number => Math.abs(at - (groups[0]?.former?.seenAt ?? 0))
+  const [nearest] = backups
+    .filter(({ at }) =>
+      groups.every((one) => one.former && at >= one.former.writtenAt && at <= one.at + seconds(1)),
+    )
+    .sort((a, b) => distance(a) - distance(b))
+  return nearest
+}
