@@ -4,6 +4,7 @@ import { toAppError } from '../../base/errors.ts'
 import { someOf } from '../../base/format.ts'
 import type { Job } from '../../base/job.ts'
 import { harmless } from '../../base/sanitize.ts'
+import { describePath } from '../../cluster/changes/baseline/containers.ts'
 import type { RevertDiff } from '../../cluster/changes/types.ts'
 import { machineKey } from '../../cluster/machine.ts'
 import { once } from '../steps/step.ts'
@@ -187,7 +188,10 @@ export const createUndoKind = (kinds: Record<string, TrialKind<unknown>>): Trial
       part.saved = { [KEEP]: jobs.saved(undo, KEEP), [CHANGE]: jobs.saved(undo, CHANGE) }
     const differences = await listDifferences(request, part)
     const groups = listGroups(input.parts)
-    const subjects = [...goneBack, ...[...differences, ...groups].map(({ path }) => path)]
+    const subjects = [
+      ...goneBack,
+      ...[...differences, ...groups].map(({ path }) => describePath(path)),
+    ]
     const unnamed = input.parts[0]?.kind === 'rules' ? 'the network' : 'the permissions'
     const subject = subjects.length > 0 ? someOf(subjects) : unnamed
     const work = input.parts[0]?.kind === 'edits' ? 'edit' : 'revert'

@@ -117,7 +117,17 @@ const toChange = (
 
 const MOST_TOGETHER = 50
 
-/** What has happened in the same way at the same time goes back together, as a certificate with its links. */
+const isLossOfImage = (one: FileDifference): boolean =>
+  splitPath(one.path).container !== undefined && isLoss(one)
+
+/** What has happened in the same way at the same time goes back together, as a certificate with its links. So does all that a container lacks of its image. */
+const belongTogether = (first: FileDifference, one: FileDifference): boolean =>
+  (isLossOfImage(first) && isLossOfImage(one)) ||
+  (first.how === one.how &&
+    first.lacking + one.lacking === 0 &&
+    Math.abs(first.at - one.at) <= ROUNDING_MS &&
+    (one.how !== 'changed' || (isLoss(one) && isLoss(first))))
+
 const groupRelated = (related: readonly FileDifference[], inquiry: DifferenceInquiry) => {
   const rated = related
     .map((one) => ({ one, naming: rateNaming(one, inquiry) }))
@@ -125,12 +135,7 @@ const groupRelated = (related: readonly FileDifference[], inquiry: DifferenceInq
   const groups: { all: FileDifference[]; naming: number }[] = []
   for (const { one, naming } of rated) {
     const group = groups.find(
-      ({ all: [first, ...rest] }) =>
-        first!.how === one.how &&
-        first!.lacking + one.lacking === 0 &&
-        Math.abs(first!.at - one.at) <= ROUNDING_MS &&
-        (one.how !== 'changed' || (isLoss(one) && isLoss(first!))) &&
-        rest.length < MOST_TOGETHER - 1,
+      ({ all }) => belongTogether(all[0]!, one) && all.length < MOST_TOGETHER,
     )
     if (group) group.all.push(one)
     else groups.push({ all: [one], naming })

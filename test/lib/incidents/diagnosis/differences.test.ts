@@ -58,6 +58,19 @@ test('a file in a container is a suspect only for that container, which names it
   assert.equal(join(lost, { failsInside: true, error: 'cannot open /srv/index' }), [])
 })
 
+test('the losses of a container go back together, because one alone would be undone as no help', () => {
+  const [program, settings] = ['bin/wiki', 'etc/wiki'].map(
+    (one) => `/run/jarvis-containers/wiki/${one}`,
+  )
+  const lost = [
+    differ('deleted', program),
+    differ('changed', settings, { hasShrunk: true, at: hours(99) }),
+  ]
+  assert.equal(join(lost, { service: { ...service, kind: 'container', name: 'wiki' } }), [
+    `difference ${program},${settings} 0 own`,
+  ])
+})
+
 test('code that only a backup has goes back if the log names it, and is no guess otherwise', () => {
   const lost = [differ('deleted', '/usr/local/share/jars.rb', { lacking: 1 })]
   const inquiry = { service, differences: lost, error: '', log: '', failsInside: true }
