@@ -198,13 +198,23 @@ export const LOCAL_TYPES = 'ext[234]|xfs|btrfs|zfs|f2fs|bcachefs|jfs|vfat|exfat|
 /**
  * After a disk error, the kernel makes the file system read-only and leaves its mount writable; newer
  * kernels say `emergency_ro` for ext4. What is read-only on purpose has such a mount too, and no line in
- * fstab that says otherwise.
+ * fstab that says otherwise. A node also has the mount units that Proxmox writes for directory storages. There,
+ * only the first mount of a device counts, because a remount leaves bind mounts as they are, and ZFS is left
+ * out, as it suspends a pool instead.
  */
-const READ_ONLY = `readOnly() {
-  awk '
-    BEGIN { while ((getline < "/etc/fstab") > 0) if ($1 !~ /^#/ && $4 !~ /(^|,)ro(,|$)/) writable[$2] = 1 }
+export const READ_ONLY = `readOnly() {
+  on_node=; ! ${IS_NODE} || on_node=1
+  awk -v on_node="$on_node" '
+    BEGIN {
+      while ((getline < "/etc/fstab") > 0) if ($1 !~ /^#/ && $4 !~ /(^|,)ro(,|$)/) writable[$2] = 1
+      while (on_node && ("grep -hsE \\"^(.Mount.|Where=|Options=)\\" /etc/systemd/system/*.mount" | getline) > 0) {
+        if (/^.Mount/) { at = ""; wants = 1 } else if (sub(/^Where=/, "")) at = $0; else if (/[=,]ro(,|$)/) wants = 0
+        if (at != "") writable[at] = wants
+      }
+    }
+    on_node && (mounted[$3]++ || $(NF - 2) == "zfs") { next }
     $(NF - 2) !~ /^(${LOCAL_TYPES})$/ || $NF !~ /(^|,)(ro|emergency_ro|shutdown)(,|$)/ { next }
-    ($6 ~ /^rw/ || $5 in writable) && !seen[$3]++ && n++ < 50 { print $5 }' /proc/self/mountinfo
+    ($6 ~ /^rw/ || writable[$5]) && !seen[$3]++ && n++ < 50 { print $5 }' /proc/self/mountinfo
 }`
 
 /**

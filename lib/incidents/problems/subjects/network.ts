@@ -1,6 +1,7 @@
 /** Network cards, and shares of other machines. */
 
 import { minutes, seconds } from '../../../base/clock.ts'
+import { READ_ONLY } from '../../../cluster/inside/script.ts'
 import { defineProbe, matches, plainName } from '../../../cluster/probes/command.ts'
 import type { NodeState } from '../../../cluster/state/types.ts'
 import { bootFormerKernel } from '../../repairs/node.ts'
@@ -20,15 +21,6 @@ export type NetworkMount = {
 /** Where mounts are listed; spaces in paths are written as `\040`. */
 const LIST = '/proc/mounts'
 
-/**
- * Prints the file systems that the kernel has made read-only after an error. It then leaves their mounts
- * writable, unlike `mount -o ro`; newer kernels say `emergency_ro` or `shutdown` in place of `ro` (Linux,
- * fs/ext4/super.c). Only the first mount of a device counts, because a remount leaves bind mounts as they
- * are. ZFS is left out, as it suspends a pool instead.
- */
-const READ_ONLY = `awk '$(NF - 2) ~ /^(ext[234]|xfs|btrfs|f2fs|vfat|exfat)$/ && !seen[$3]++ &&
-  $6 ~ /^rw/ && $NF ~ /(^|,)(ro|emergency_ro|shutdown)(,|$)/ { print "read-only", $5 }' /proc/self/mountinfo`
-
 /** `readOnly` has the mount points of local file systems. They share the probe to save an SSH call. */
 export type Mounts = { shares: NetworkMount[]; readOnly: string[] }
 
@@ -43,12 +35,13 @@ export const networkMounts = defineProbe<Mounts>({
   readsLog: false,
   program: 'stat',
   lines: /^(?:(?:ok|stale|hangs) \S+|read-only) \S+$/,
-  script: `while read -r from at type rest; do
+  script: `${READ_ONLY}
+while read -r from at type rest; do
   case $type in nfs|nfs4|cifs) ;; *) continue ;; esac
   timeout -s KILL 3 stat -f "$(printf %b "$at")" >/dev/null 2>&1
   case $? in 0) state=ok ;; 124|137) state=hangs ;; 1) state=stale ;; *) exit 3 ;; esac
   printf "%s %s %s\\n" "$state" "$from" "$at"
-done <${LIST} && ${READ_ONLY}`,
+done <${LIST} && paths=$(readOnly) && printf '%s\\n' "$paths" | sed 's/^./read-only &/'`,
   parse: (output) => ({
     shares: [...output.matchAll(/^(ok|stale|hangs) (\S+) (\S+)$/gm)].map(
       ([, state, from = '', at = '']) => ({

@@ -35,11 +35,16 @@ test('a backup or replication to a read-only disk says so, and is not tried agai
   }
 })
 
-/** Runs the real script of the probe over these lines of `mountinfo`. */
-const findReadOnly = (mountinfo: string): string[] => {
+/** Runs the real script of the probe over these lines of `mountinfo`, of fstab and of a mount unit. */
+const findReadOnly = (mountinfo: string, fstab = '', units = ''): string[] => {
   const folder = mkdtempSync(`${tmpdir()}/mountinfo-`)
   writeFileSync(`${folder}/info`, mountinfo)
+  writeFileSync(`${folder}/fstab`, fstab)
+  writeFileSync(`${folder}/disk.mount`, units)
   const script = networkMounts.script
+    .replace('/var/lib/pve-cluster', folder)
+    .replace('/etc/fstab', `${folder}/fstab`)
+    .replace('/etc/systemd/system', folder)
     .replace('/proc/mounts', '/dev/null')
     .replace('/proc/self/mountinfo', `${folder}/info`)
   const output = execFileSync('sh', ['-c', script], { encoding: 'utf8' })
@@ -59,6 +64,15 @@ test('a file system of a node that has turned read-only is a problem, on old and
 34 30 8:49 / /mnt/unplugged rw,relatime - ext4 /dev/sdd1 rw,shutdown
 `
   assert.equal(findReadOnly(turned), ['/', '/mnt/pool', '/mnt/unplugged', '/mnt/usb'])
+})
+
+test('a read-only mount of a node is a problem if fstab or its unit asks for a writable one', () => {
+  const mounts = ['usb', 'pve/backup', 'archive', 'old']
+    .map((name, i) => `3${i} 30 8:${i} / /mnt/${name} ro,relatime - ext4 /dev/sdb${i} ro\n`)
+    .join('')
+  const fstab = '/dev/sdb0 /mnt/usb ext4 nofail 0 2\n/dev/sdb2 /mnt/archive ext4 ro,nofail 0 2\n'
+  const units = `[Mount]\nOptions=noatime,ro\nWhere=/mnt/old\n[Mount]\nOptions=defaults\nWhere=/mnt/pve/backup\n`
+  assert.equal(findReadOnly(mounts, fstab, units), ['/mnt/pve/backup', '/mnt/usb'])
 })
 
 test('what is read-only on purpose is no problem', () => {
