@@ -128,6 +128,17 @@ const loosePorts: Answer = (node, world) =>
     .map(({ kind, vmid }) => `loose ${kind === 'lxc' ? 'veth' : 'tap'}${vmid}i0 vmbr0\n`)
     .join('')
 
+/** Of all mistakes in jobs.cfg, it knows only a schedule such as `2am`. */
+const jobErrors: Answer = (node) => {
+  const rows = systemOf(node).data?.files?.['/etc/pve/jobs.cfg']?.text.split('\n') ?? []
+  const line = rows.findIndex((row) => /schedule \d+[ap]m/.test(row)) + 1
+  const place = `file /etc/pve/jobs.cfg line ${line}`
+  return line === 0
+    ? ''
+    : `${place} (section 'nightly') - unable to parse value of 'schedule': invalid format - invalid calendar event
+${place} (skip section 'nightly'): missing value for required option 'schedule'\n`
+}
+
 const uploaded: Answer = (node) => {
   if (hasAilment(node, 'key-unreadable')) return 'broken\nsilent\n'
   return ownCertificate(node)
@@ -218,6 +229,7 @@ const poolSpace = (pool: string, node: Node, world: World): string =>
 const answers: [part: string, answer: Answer][] = [
   ['# jarvis boot-checks', bootChecks],
   ['# jarvis loose-ports', loosePorts],
+  ['# jarvis job-errors', jobErrors],
   ['systemctl list-units --state=failed', failedUnits],
   ['/proc/self/mountinfo /etc/fstab', fstab],
   ['journalctl --disk-usage', journal],

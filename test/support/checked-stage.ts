@@ -38,6 +38,7 @@ export const openChecked = async (
     stage,
     add,
     outages,
+    sent,
     alice: await browserOf(stage, stage.website().site),
     unit: () => insideOf(world.guest(303)).units[0],
     actions: () => stage.tools.since(0).map(({ tool }) => tool),

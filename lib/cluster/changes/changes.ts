@@ -140,7 +140,7 @@ export const createChanges = (options: ChangesOptions): Changes => {
     hashes.set(object, now.hashes)
     if (!isWithin(savedAt, SAVE_TIMES_MS, clock.now())) saveReadTimes()
   }
-  /** A mark of the changes of each node for which its boot checks were last asked. */
+  /** A mark of the changes of each node for which its boot checks, and the check of its jobs, were last asked. */
   const bootChecked = new Map<string, string>()
   const checkBoot = (object: string): void => {
     const node = nodeIn(object)
@@ -152,7 +152,8 @@ export const createChanges = (options: ChangesOptions): Changes => {
     const mark = own
       .map(({ id, kind, items, latest }) => (kind === 'files' ? `${id} ${latest}` : items.length))
       .join()
-    if (mark !== (bootChecked.get(node) ?? '')) options.cluster.probeAgain(node, 'boot')
+    if (mark !== (bootChecked.get(node) ?? ''))
+      for (const probe of ['boot', 'jobErrors']) options.cluster.probeAgain(node, probe)
     bootChecked.set(node, mark)
   }
   const recordPackages = (object: string, runs: PackageRun[] | undefined) => {

@@ -6,6 +6,8 @@ import type { FileChange } from './types.ts'
 /** Proxmox' dialog writes this file, which replaces `interfaces` when it is applied, or at the next boot. */
 export const PENDING_NETWORK = '/etc/network/interfaces.new'
 
+export const JOBS_FILE = '/etc/pve/jobs.cfg'
+
 const AREAS = {
   network: ['/etc/network/interfaces', '/etc/network/interfaces.d'],
   'next-network': [PENDING_NETWORK, '/etc/systemd/network'],
@@ -15,6 +17,7 @@ const AREAS = {
   dns: ['/etc/resolv.conf'],
   mounts: ['/etc/fstab'],
   storage: ['/etc/pve/storage.cfg'],
+  jobs: [JOBS_FILE],
   boot: ['/etc/default/grub', '/etc/kernel/cmdline', '/etc/modules', '/etc/modprobe.d'],
   cron: ['/etc/crontab', '/etc/cron.d', '/var/spool/cron/crontabs'],
   'raw-lines': ['/etc/pve/nodes/NODE/lxc'],

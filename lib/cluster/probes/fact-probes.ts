@@ -124,6 +124,11 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
   const soonerOf: Record<string, Probe['sooner']> = {
     failedUnits: (node) => (hasFailedMount(results, node) ? FOLLOWED_MS : undefined),
     boot: whileBootFails,
+    jobErrors(node) {
+      const errors = results?.node('jobErrors', node)
+      if (errors?.failure) return minutes(15)
+      return errors?.isKnown && errors.value.length > 0 ? minutes(2) : undefined
+    },
   }
   /** The API describes the file, so it also lacks a card after an edit that nobody has applied. */
   const bridgePorts = (timing: ProbeTiming): Probe =>

@@ -10,6 +10,7 @@ import type { Checkup } from './checkup/parse.ts'
 import type { OwnProbe, ProbeCommand } from './command.ts'
 import { failedUnits } from './commands/failed-units.ts'
 import { fstabMounts } from './commands/fstab-mounts.ts'
+import { jobErrors } from './commands/job-errors.ts'
 import { journal } from './commands/journal.ts'
 import { kernel } from './commands/kernel.ts'
 import { largeFolders } from './commands/large-folders.ts'
@@ -58,7 +59,8 @@ const commandTopics = {
   kernel: { ...kernel, every: minutes(15), readsLog: false },
   smart: { ...smart, every: hours(1), limit: seconds(60), readsLog: false },
   samba: { ...samba, every: hours(1), readsLog: true },
-  // It is also read after each change of a node's own files or packages.
+  // These two are also read after each change of a node's own files or packages.
+  jobErrors: { ...jobErrors, every: hours(6), limit: seconds(30), readsLog: false },
   boot: { ...buildBootChecks(), every: hours(6), limit: BOOT_CHECKS_MS, readsLog: false },
   crashEvidence: { ...crashEvidence, every: hours(6), readsLog: false },
 }

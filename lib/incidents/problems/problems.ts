@@ -11,6 +11,7 @@ import { isServiceOutage } from '../../base/sentences/problem.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
 import { rewordForNode } from '../diagnosis/node-words.ts'
 import { findApplicationProblems } from './application.ts'
+import { linkBrokenJobs } from './causes/backup-jobs.ts'
 import { traceChecks } from './causes/checks.ts'
 import { buildCauseGraph } from './causes/graph.ts'
 import { linkInGuests } from './causes/guests.ts'
@@ -123,6 +124,7 @@ const reduceToCauses = (found: Problem[], scene: Scene): Problem[] => {
     linkStorages,
     linkFailedStarts,
     linkKernels,
+    linkBrokenJobs,
   ].flatMap((findLinks) => findLinks(checks.problems, scene))
   return checks.listIn(buildCauseGraph(checks.problems, links, scene))
 }

@@ -3,6 +3,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { systemClock } from '../../../lib/base/clock.ts'
+import { LEFT_OUT } from '../../../lib/base/mask/repeated.ts'
 import { END } from '../../../lib/cluster/probes/command.ts'
 import { hostContainers } from '../../../lib/cluster/probes/containers.ts'
 import { sensorProbe } from '../../../lib/cluster/probes/parse-sensors.ts'
@@ -57,6 +58,14 @@ const cases: Record<keyof typeof commands, Record<string, unknown>> = {
     'nfs/server-gone': { shares: [{ state: 'hangs', ...share }], readOnly: [] },
   },
   dockerBlocksGuests: { 'iptables/docker-blocks': true, 'iptables/bridge-allowed': false },
+  jobErrors: {
+    'pvesh/jobs-sound': [],
+    'pvesh/job-without-colon': [1, 2].map((line) => ({
+      line,
+      text: `file /etc/pve/jobs.cfg line ${line} - ignore config line: ${LEFT_OUT}`,
+      dropsJob: true,
+    })),
+  },
   loosePorts: {
     'ip/ports-attached': [],
     'ip/ports-loose': [

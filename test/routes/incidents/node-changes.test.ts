@@ -139,6 +139,27 @@ test('no revert removes an essential file, writes a locked container or installs
   assert.match(await revertLast('packages'), 'restarts a cluster service')
 })
 
+test('a job that Proxmox cannot read is told with its error, and the main button reverts that line', async () => {
+  const { stage, write, read, look, sent, until, approve, awaitJob } = await openNode(['jobErrors'])
+  const listBroken = () =>
+    stage.incidents.problems().filter((one) => one.kind === 'backup.job-broken')
+  const [path, job] = ['/etc/pve/jobs.cfg', 'vzdump: nightly\n\tschedule 02:00\n\tall 1\n']
+  write(path, job)
+  await look()
+  await stage.pass(minutes(5))
+  write(path, job.replace('02:00', '2am'))
+  const findAlert = () => sent().find(({ subject }) => subject.includes('jobs.cfg'))
+  await until(findAlert, minutes(7))
+  assert.match(findAlert().subject, 'skips a backup job, because line 2')
+  assert.match(findAlert().text, "unable to parse value of 'schedule'")
+  assert.match(listBroken()[0].step.button.text, 'Revert the edit of jobs.cfg')
+  stage.runbooks.start(listBroken()[0].incident, person)
+  await approve()
+  assert.is((await awaitJob()).state, 'done')
+  assert.is(read(path), job)
+  await until(() => listBroken().length === 0)
+})
+
 test('an edit of the node is recorded although its applications cannot be surveyed', async () => {
   const { stage, write, look, listChanges } = await openNode()
   const { ssh } = stage

@@ -91,14 +91,16 @@ const judgePmxcfs = (output: string): ProxmoxFault[] => {
   return name ? [{ cause: 'name', subject: plainName(name), line }, dead] : [dead]
 }
 
+/** Only admins may see the lines of a file, and Proxmox repeats one that is not indented (SectionConfig.pm). */
+export const quoteConfigError = (line: string): string =>
+  maskOutput(line.replace(/(?<=ignore config line: ).*/, LEFT_OUT))
+
 /** Proxmox also warns of lines that it can do without, so only a section that it skips counts. */
 const judgeConfig = (output: string): ProxmoxFault[] => {
   const skipped = /^config file (\/etc\/pve\/[\w.-]+) line \d+ \(skip (section '.*?')/m.exec(output)
   if (!skipped) return []
   const line = matches(output, /^config (.*)$/gm).find((one) => one.includes(skipped[2]!))!
-  // Only admins may see the lines of a file, and Proxmox repeats one that is not indented (SectionConfig.pm).
-  const quote = line.replace(/(?<=ignore config line: ).*/, LEFT_OUT)
-  return [{ cause: 'config', subject: skipped[1]!, line: maskOutput(quote) }]
+  return [{ cause: 'config', subject: skipped[1]!, line: quoteConfigError(line) }]
 }
 
 const isDiskFull = (output: string): boolean => {

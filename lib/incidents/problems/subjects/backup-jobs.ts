@@ -1,18 +1,22 @@
-/** Guests that no job backs up any more. */
+/** Guests that no job backs up any more, and jobs that Proxmox cannot read. */
 
 import { isFresh, minutes } from '../../../base/clock.ts'
 import { age, list } from '../../../base/format.ts'
 import { keyOf } from '../../../base/keys.ts'
-import { nameOf } from '../../../base/sanitize.ts'
+import { harmless, nameOf } from '../../../base/sanitize.ts'
 import { paths } from '../../../base/urls.ts'
 import { areBackupsListed } from '../../../cluster/backups/condition.ts'
+import { JOBS_FILE } from '../../../cluster/changes/node-files.ts'
 import { findGuest, guestName } from '../../../cluster/state/find-guest.ts'
 import type { BackupState } from '../../../cluster/state/types.ts'
+import { isOpen } from '../../diagnosis/scene.ts'
+import { revertNodeChange } from '../../repairs/node.ts'
 import { buildGuestButton } from '../../repairs/repair.ts'
 import { FACT, failure, lasting, subject } from '../define.ts'
+import { nodeFactRule } from '../fact-rules.ts'
 import { type Reasoned, sh } from '../manual.ts'
 import type { Finding, FindingButton, ProblemRule, Scene } from '../types.ts'
-import { sentenceLine } from '../words.ts'
+import { pageLine, sentenceLine } from '../words.ts'
 
 const seesJobs: ProblemRule['sees'] = ({ snapshot: { parts, backups }, now }, object) =>
   isFresh(parts.backups, now) &&
@@ -110,6 +114,33 @@ const switchedOff: ProblemRule = {
   sees: seesJobs,
 }
 
+const rejectedOnNodes = nodeFactRule('jobErrors', (errors) => {
+  const [first] = errors
+  if (!first) return []
+  const dropsJob = errors.some((one) => one.dropsJob)
+  const effect = dropsJob ? 'skips a backup job' : 'ignores a setting of a backup job'
+  return [
+    {
+      says: `${effect}, because line ${first.line} of ${JOBS_FILE} has an error`,
+      evidence: [{ ...pageLine('Log', harmless(first.text, 300)), key: 'log' }],
+      nextStep:
+        'Correct that line before you change any job in Proxmox, which would delete what it cannot read.',
+      files: [JOBS_FILE],
+      faultyLine: first.line,
+    },
+  ]
+})
+
+/** All nodes share that file, so one of them tells of its error. */
+const rejected: ProblemRule = {
+  ...rejectedOnNodes,
+  find(scene) {
+    const found = rejectedOnNodes.find(scene)
+    const teller = found.find(({ object }) => isOpen(scene, 'backup.job-broken', object))
+    return teller ? [teller] : found.slice(0, 1)
+  },
+}
+
 const LIST_JOBS = ['List the backup jobs', 'pvesh get /cluster/backup'] as const
 
 const addToJob: Reasoned = ({ vmid }) => ({
@@ -130,7 +161,18 @@ const enable: Reasoned = ({ detail }) => ({
   tab: 'dc/backup',
 })
 
+const correct: Reasoned = () => ({
+  why: 'Jarvis can revert a file only if it has a copy of the former version.',
+  commands: [LIST_JOBS, ['Correct the line', `nano ${JOBS_FILE}`]],
+  tab: 'node/jsconsole',
+})
+
 export const backupJobProblems = subject({
+  'backup.job-broken': failure('Backup job not readable', rejected, FACT, {
+    recovery: '{name} can read all backup jobs again',
+    repair: revertNodeChange,
+    manual: correct,
+  }),
   // A guest may leave the node of its job for a while, as during an update of that node.
   'backup.no-job': failure(
     'Guest dropped out of its backup job',

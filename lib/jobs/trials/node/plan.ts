@@ -6,7 +6,7 @@ import { planGuard } from './guard.ts'
 import { planReload } from './reload.ts'
 
 const ESSENTIAL =
-  /^\/etc\/(?:hostname|hosts|fstab|network\/interfaces|ssh\/sshd_config|pve\/storage\.cfg)$/
+  /^\/etc\/(?:hostname|hosts|fstab|network\/interfaces|ssh\/sshd_config|pve\/(?:storage|jobs)\.cfg)$/
 
 export const planNodeParts = async (
   request: TrialRequest,
