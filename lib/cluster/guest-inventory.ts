@@ -19,6 +19,9 @@ import { type GrowableDisk, growableDisks } from './proxmox/guest-sizes.ts'
 import type { Vmid } from './proxmox/types.ts'
 import type { ClusterSnapshot, GuestState } from './state/types.ts'
 
+/** `hasOwnIds`: the mount maps owners in another way than its container. */
+export type Bind = { source: string; target: string; isReadOnly: boolean; hasOwnIds: boolean }
+
 export type Hardware = {
   /** Lower case. */
   macs: string[]
@@ -32,8 +35,8 @@ export type Hardware = {
   bridges?: string[]
   /** The folders of its node that a container mounts. */
   bindMounts?: string[]
-  /** Where the container sees those folders. */
-  bindTargets?: string[]
+  /** Those folders, each with the place where the container sees it. */
+  binds?: Bind[]
   /** The disks that Proxmox can enlarge. */
   disks?: GrowableDisk[]
   /** Keys of the disks and mounts that no backup holds. */
@@ -228,10 +231,7 @@ export const hardwareOf = (kind: GuestKind, all: Record<string, string>): Hardwa
     ),
     bridges: unique(networkCards.map((card) => /(?:^|,)bridge=([^,]+)/.exec(card)?.[1])),
     bindMounts: unique(values(/^mp\d+$/).map((mp) => /(?:^|,)(?:volume=)?(\/[^,]*)/.exec(mp)?.[1])),
-    bindTargets: values(/^mp\d+$/)
-      .filter((mp) => /(?:^|,)(?:volume=)?\//.test(mp))
-      .flatMap((mp) => /(?:^|,)mp=\/*([^,]*[^,/])/.exec(mp)?.[1] ?? [])
-      .map((path) => `/${path}`),
+    binds: values(/^mp\d+$/).flatMap(parseBind),
     disks: growableDisks({ all }),
     leftOut: disksIn(all)
       .filter(({ isCdrom, isBackedUp }) => !isCdrom && !isBackedUp)
@@ -247,6 +247,14 @@ export const hardwareOf = (kind: GuestKind, all: Record<string, string>): Hardwa
     isOci: isOciContainer(all),
     hasNesting: /(?:^|,)nesting=1(?:,|$)/.test(all.features ?? ''),
   }
+}
+
+const parseBind = (mp: string): Bind[] => {
+  const source = /(?:^|,)(?:volume=)?(\/[^,]*)/.exec(mp)?.[1]?.replace(/(?<=.)\/+$/, '')
+  const target = /(?:^|,)mp=\/*([^,]*[^,/])/.exec(mp)?.[1]
+  if (!source || !target) return []
+  const isReadOnly = /(?:^|,)ro=1(?:,|$)/.test(mp)
+  return [{ source, target: `/${target}`, isReadOnly, hasOwnIds: /(?:^|,)idmap=/.test(mp) }]
 }
 
 /** The OS types of Windows are wxp, w2k, wvista, win11 and so on. No type of a container begins like these. */

@@ -8,6 +8,7 @@ import type { BackupOwners } from '../../cluster/backup-owners.ts'
 import type { Changes } from '../../cluster/changes/changes.ts'
 import type { CheckState } from '../../cluster/checks/types.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
+import type { Bind } from '../../cluster/guest-inventory.ts'
 import type { Connection, FileSystem, Inside } from '../../cluster/inside/types.ts'
 import type { VirtualHost } from '../../cluster/inside/virtual-hosts.ts'
 import type { Proxmox } from '../../cluster/proxmox/client.ts'
@@ -60,6 +61,7 @@ export type JobSite = {
   storagesOf(vmid: Vmid): readonly string[] | undefined
   /** Where a container sees the folders that it mounts from its node. */
   bindTargetsOf(vmid: Vmid): readonly string[]
+  bindsOf(vmid: Vmid): readonly Bind[]
   /** How often guests ask their registries for newer images. 0: only for an update. */
   imageHours: number
   /** Its waiting packages are counted anew. */

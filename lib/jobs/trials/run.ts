@@ -18,6 +18,8 @@ const REFUSALS = {
   'no-room':
     'Jarvis cannot keep the present state in {subject}. The disk may be full or read-only.',
   unwritable: 'Jarvis cannot write {subject}. Its disk may be full or read-only.',
+  'follows-links':
+    'This node cannot keep the links in {subject} from being followed, so Jarvis changes nothing there.',
   'no-baseline':
     'Jarvis cannot compare this machine with its baseline. It may have none, or its disk may be too slow.',
   'no-source':

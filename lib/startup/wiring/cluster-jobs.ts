@@ -90,7 +90,8 @@ const siteOf = (needs: ForClusterJobs, id: SiteId): JobSite => {
     connectionsOf: (key) => insides?.connectionsOf(key) ?? [],
     fileSystemsOf: (vmid) => insides?.of(keyOf('guest', vmid))?.fileSystems,
     storagesOf: (vmid) => inventory.of(vmid)?.storages,
-    bindTargetsOf: (vmid) => inventory.of(vmid)?.bindTargets ?? [],
+    bindTargetsOf: (vmid) => inventory.of(vmid)?.binds?.map(({ target }) => target) ?? [],
+    bindsOf: (vmid) => inventory.of(vmid)?.binds ?? [],
     runsIn: (machine) =>
       needs.safety.protectionIn(id)?.runsIn.includes(toMachineKey(machine)) === true,
     mayRunIn(vmid) {

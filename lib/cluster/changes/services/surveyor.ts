@@ -10,6 +10,7 @@ import type { Inside } from '../../inside/types.ts'
 import { hasEnded, type Machine, machineKey, nodeMachine, runOn } from '../../machine.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
 import { type Comparisons, createComparisons } from '../baseline/comparisons.ts'
+import { isBehindClosedFolder } from '../bound-folders.ts'
 import type { FileCopies } from '../copies.ts'
 import { createDataProof, type DataProof } from '../data/proof.ts'
 import { RENEWS_MS, recordData } from '../data/recorder.ts'
@@ -152,6 +153,7 @@ const isFollowedIn = (key: string, survey: Survey | undefined, path: string): bo
   survey !== undefined &&
   isFileOf({ roots: listRoots(key, survey.services, survey.own) }, path) &&
   !survey.own.excluded.some((one) => isBelow(path, one)) &&
+  !isBehindClosedFolder(survey.files, path) &&
   !survey.services.some((one) => one.isCut && isFileOf(one, path))
 
 /** A newer Jarvis or a new root lists more files, which nobody has added. */

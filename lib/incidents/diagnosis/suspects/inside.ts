@@ -1,13 +1,16 @@
 /** Finds the files, packages and images that have changed since a service worked. */
 
 import { minutes } from '../../../base/clock.ts'
-import { isKeyOf, keyOf } from '../../../base/keys.ts'
+import { isKeyOf, keyOf, parseKey } from '../../../base/keys.ts'
+import { nameOf } from '../../../base/sanitize.ts'
 import { chooseBackup, dropData } from '../../../cluster/changes/baseline/backups.ts'
+import { findBindOf, toNodePath } from '../../../cluster/changes/bound-folders.ts'
 import { findArea, holdsNodeFile } from '../../../cluster/changes/node-files.ts'
 import type { ServiceState } from '../../../cluster/changes/services/types.ts'
 import type { Change, TimeSpan } from '../../../cluster/changes/types.ts'
 import { machineOf } from '../../../cluster/checks/define.ts'
 import type { ExaminedService, Inside, ServiceOwner } from '../../../cluster/inside/types.ts'
+import { findGuest } from '../../../cluster/state/find-guest.ts'
 import { isMachineKey } from '../../../cluster/state/machines.ts'
 import { findError } from '../errors/decisive-line.ts'
 import type { Flaw } from '../errors/flaws.ts'
@@ -141,6 +144,20 @@ const listNewLines = (examined: ExaminedService | undefined, passedAt: number): 
     .flatMap(({ text, firstAt = 0 }) => (firstAt > passedAt ? text : []))
     .join(' ')
 
+/** The owner has changed such a folder on the node, and knows it by its path there. */
+const nameOnNode = (
+  suspect: Candidate,
+  { snapshot, changes, hardwareOf }: OutageScene,
+): Candidate => {
+  const { how, machine, subject } = suspect
+  const guest = how === 'permissions' && findGuest(snapshot, Number(parseKey(machine).ref))
+  if (!guest) return suspect
+  const present = changes?.surveyOf(machine)?.files[subject]
+  const bind = findBindOf(hardwareOf?.(guest.vmid)?.binds ?? [], subject, present)
+  if (!bind) return suspect
+  return { ...suspect, subject: `${toNodePath(bind, subject)} on ${nameOf(guest.node)}` }
+}
+
 export const listInsideSuspects = (problem: FailingProblem, scene: OutageScene): Candidate[] => {
   const { outage } = problem
   const [diagnosis] = outage?.diagnoses ?? []
@@ -244,6 +261,6 @@ export const listInsideSuspects = (problem: FailingProblem, scene: OutageScene):
     return isInEffect && suspect.isOwn ? { effect, newPort } : {}
   }
   return weighChanges(candidates, { since, flaw, failedLoadAt }, observe).map((one) =>
-    isKeyOf('node', one.machine) ? { ...one, isOfService: true } : one,
+    isKeyOf('node', one.machine) ? { ...one, isOfService: true } : nameOnNode(one, scene),
   )
 }

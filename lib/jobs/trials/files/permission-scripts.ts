@@ -1,5 +1,6 @@
 /** The scripts that keep and set owners and modes. */
 import { guestScript } from '../../../cluster/machine.ts'
+import { PRELUDE } from '../run.ts'
 import { FILE_FUNCTIONS } from './scripts.ts'
 
 const MOST_ENTRIES = 200_000
@@ -80,3 +81,29 @@ apply "$@" || apply_each "$@"
 [ -z "$failed" ] || refuse unwritable "$failed"
 echo end`,
 )
+
+/** Takes a VMID, and prints `u|g FIRST FIRST_ON_NODE COUNT` for each range of the ids with which that container has started. */
+export const READ_ID_MAP = guestScript(
+  'revert-id-map',
+  `${PRELUDE}
+sed -nE 's/^lxc[.]idmap *[=:] *//p' "/var/lib/lxc/$1/config" || refuse no-file "/var/lib/lxc/$1/config"
+echo end`,
+)
+
+/**
+ * Takes folders of a node with line breaks between them, a script and its arguments. A container writes in those
+ * folders, and could put a link in the place of a file just before chmod. So that script follows no link there.
+ */
+export const WITHOUT_LINKS = guestScript(
+  'revert-without-links',
+  `${PRELUDE}
+folders=$1 script=$2; shift 2
+printf '%s\\n' "$folders" | while IFS= read -r one; do
+  [ "$(realpath "$one")" = "$one" ] || refuse link "$one"
+  mount --bind "$one" "$one" && mount -o remount,bind,nosymfollow "$one" &&
+    findmnt -no VFS-OPTIONS -M "$one" | tail -n 1 | grep -q nosymfollow || refuse follows-links "$one"
+done && exec sh -c "$script" sh "$@"`,
+)
+
+/** The mounts of that script must be its own. */
+export const IN_OWN_MOUNTS = guestScript('revert-own-mounts', 'exec unshare -m sh -c "$@"')

@@ -8,8 +8,16 @@ import type { FileVersion } from '../../../cluster/changes/types.ts'
 import { machineKey } from '../../../cluster/machine.ts'
 import { locateKept } from '../home-assistant/supervisor.ts'
 import { refuse, refuseFor, runScript } from '../run.ts'
-import type { InGuest, TrialKind } from '../types.ts'
+import type { InGuest, TrialKind, TrialRun } from '../types.ts'
 import { isOfAccess } from './access-rules.ts'
+import {
+  type Entry,
+  type OnNode,
+  planOnNode,
+  runOnNode,
+  toNode,
+  toNodePaths,
+} from './bound-permissions.ts'
 import {
   findPresent,
   inspectFiles,
@@ -20,10 +28,8 @@ import {
 } from './inspect.ts'
 import { KEEP_PERMISSIONS, SET_PERMISSIONS } from './permission-scripts.ts'
 
-type Entry = { path: string; from: FileVersion; to: FileVersion }
-
-/** `since`: when the change began (ms). */
-export type PermissionsPart = { entries: Entry[]; since: number }
+/** `entries` are as the machine of the trial sees them. `since`: when the change began (ms). */
+export type PermissionsPart = { entries: Entry[]; since: number; onNode?: OnNode | undefined }
 
 /** A `chown -R` reaches the top of its folder last. */
 const MAY_TAKE_MS = minutes(10)
@@ -34,6 +40,9 @@ const listTops = (entries: readonly Entry[]): Entry[] =>
 const describe = ({ uid, gid, mode }: FileVersion): string => `owner ${uid}:${gid} and mode ${mode}`
 const toWords = ({ uid, gid, mode }: FileVersion): string => `${uid}|${gid}|${mode}`
 const pathOf = ({ path }: { path: string }): string => path
+
+const listInside = ({ entries, onNode }: Omit<PermissionsPart, 'since'>): Entry[] =>
+  entries.filter(({ path }) => !onNode?.tops.some((top) => isBelow(path, top)))
 
 const plan: TrialKind<PermissionsPart>['plan'] = async (request) => {
   const subjects = listSubjects(request).filter(({ isOfContent }) => !isOfContent)
@@ -46,13 +55,22 @@ const plan: TrialKind<PermissionsPart>['plan'] = async (request) => {
     if (from.type !== to.type) throw refuseFor(from.type === 'link' ? 'link' : 'special', path)
     if (!hasSamePermissions(from, to)) entries.push({ path: real, from, to })
   }
-  const tops = listTops(entries)
-  if (tops.length === 0) return undefined
+  if (entries.length === 0) return undefined
+  const onNode = await planOnNode(request, listTops(entries), entries)
+  const { node } = request.guest.ref
+  const tops = [
+    ...listTops(listInside({ entries, onNode })),
+    ...listTops(onNode?.entries ?? []).map((one) => ({ ...one, path: `${one.path} on ${node}` })),
+  ]
   const folders = tops.filter(({ to }) => to.type === 'folder')
   const warnings = warnOfManagers(output)
   if (folders.some(({ from, to }) => from.mode !== to.mode))
     warnings.push(
       'A file below it that has changed too, and whose former mode Jarvis does not know, gets the mode of its folder without the right to execute.',
+    )
+  if (onNode)
+    warnings.push(
+      `This also changes what other programs and users of ${node} may do with those files.`,
     )
   const goals = someOf(tops.map(({ path, to }) => `${path} back to ${describe(to)}`))
   const below = folders.length > 0 ? ', and does the same for what has changed with it below' : ''
@@ -61,8 +79,8 @@ const plan: TrialKind<PermissionsPart>['plan'] = async (request) => {
   )
   const isPlain = warnings.length === 0 && !entries.some(({ path }) => isOfAccess(path))
   return {
-    part: { entries, since: Math.min(...subjects.map(({ at }) => at)) },
-    title: `Revert the permissions of ${someOf(tops.map(pathOf))}`,
+    part: { entries, since: Math.min(...subjects.map(({ at }) => at)), onNode },
+    title: `Revert the permissions of ${someOf(tops.map(pathOf))}${onNode ? ', which is mounted' : ''}`,
     summary: `Jarvis sets ${goals}${below}. It keeps a list of the present permissions in ${locateKept(request)}.`,
     calls,
     takesBack: isPlain ? calls : undefined,
@@ -84,30 +102,57 @@ export const requireAsSet = async (at: InGuest, { entries }: PermissionsPart): P
   }
 }
 
+type Place = {
+  at: TrialRun
+  entries: Entry[]
+  recorded: string[]
+  run(script: string, args: readonly string[], input?: string): Promise<string>
+}
+
+/** Lists the machines on which the part has work. */
+const listPlaces = (run: TrialRun, part: PermissionsPart): Place[] => {
+  const { onNode } = part
+  const recorded = Object.keys(run.site.changes.surveyOf(machineKey(run.guest.ref))?.files ?? {})
+  const places: Place[] = [
+    { at: run, entries: listInside(part), recorded, run: (...call) => runScript(run, ...call) },
+  ]
+  if (onNode)
+    places.push({
+      at: toNode(run),
+      entries: onNode.entries,
+      recorded: toNodePaths(onNode.binds, recorded),
+      run: (...call) => runOnNode(run, onNode, ...call),
+    })
+  return places.filter(({ entries }) => entries.length > 0)
+}
+
+const keepIn = async ({ at, entries, recorded, run }: Place, since: number): Promise<void> => {
+  const output = await inspectFiles(at, entries.map(pathOf), 'brief')
+  for (const { path, from } of entries) {
+    const { real, version } = findPresent(at, output, path)
+    if (real !== path || !isSameVersion(version, from)) throw refuseFor('changed', path)
+  }
+  // A recorded path that has not changed is left alone, with all that lies below it.
+  const rules = [
+    ...recorded,
+    ...entries.map(({ path, from, to }) => `${path}|${toWords(from)}|${toWords(to)}`),
+  ]
+  const age = Math.ceil((at.site.clock.now() - since + MAY_TAKE_MS) / minutes(1))
+  const args = [at.folder, String(age), ...listTops(entries).map(pathOf)]
+  await run(KEEP_PERMISSIONS, args, `${rules.join('\n')}\n`)
+}
+
+const set = async (run: TrialRun, part: PermissionsPart, wanted: string): Promise<undefined> => {
+  for (const place of listPlaces(run, part)) await place.run(SET_PERMISSIONS, [run.folder, wanted])
+}
+
 export const permissionsKind: TrialKind<PermissionsPart> = {
   plan,
-  async keep(run, { entries, since }) {
-    const { site, guest, folder } = run
-    const output = await inspectFiles(run, entries.map(pathOf), 'brief')
-    for (const { path, from } of entries) {
-      const { real, version } = findPresent(run, output, path)
-      if (real !== path || !isSameVersion(version, from)) throw refuseFor('changed', path)
-    }
-    // A recorded path that has not changed is left alone, with all that lies below it.
-    const rules = [
-      ...Object.keys(site.changes.surveyOf(machineKey(guest.ref))?.files ?? {}),
-      ...entries.map(({ path, from, to }) => `${path}|${toWords(from)}|${toWords(to)}`),
-    ]
-    const age = Math.ceil((site.clock.now() - since + MAY_TAKE_MS) / minutes(1))
-    const args = [folder, String(age), ...listTops(entries).map(pathOf)]
-    await runScript(run, KEEP_PERMISSIONS, args, `${rules.join('\n')}\n`)
-    return `The owners and modes that Jarvis found are listed in ${folder}/permissions.`
+  async keep(run, part) {
+    for (const place of listPlaces(run, part)) await keepIn(place, part.since)
+    const where = part.onNode ? ` on ${run.guest.ref.node}` : ''
+    return `The owners and modes that Jarvis found are listed in ${run.folder}/permissions${where}.`
   },
-  async change(run) {
-    await runScript(run, SET_PERMISSIONS, [run.folder, 'new'])
-  },
-  async undo(run) {
-    await runScript(run, SET_PERMISSIONS, [run.folder, 'kept'])
-    return undefined
-  },
+  change: (run, part) => set(run, part, 'new'),
+  undo: (run, part) => set(run, part, 'kept'),
 }

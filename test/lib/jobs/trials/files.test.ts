@@ -57,6 +57,7 @@ test.before.each((t) => {
   const site = {
     clock: Date,
     runsIn: () => false,
+    bindsOf: () => [],
     insideOf: () => undefined,
     ssh: { exec },
     changes: { copies: t.copies, surveyOf: () => survey },
