@@ -21,7 +21,8 @@ const VERDICTS = [
 /** `pct start --debug`. LXC logs the output of hooks at this level only. */
 const LXC_DEBUG = /\b([A-Z]{4,6}) +\w+ - \S+:\d+ - (.*)/
 const HOOK_OUTPUT = /^Script exec .* produced output: (.*)/
-const LXC_ERROR = /^(?:lxc-start:? \S+ \S+ )?[a-z_\d]+: \d+ (?=[A-Z])/
+/** It begins with a function and its line. Few messages begin with a small letter, and then with the name of a program. */
+const LXC_ERROR = /^(?:lxc-start:? \S+ \S+ )?(?:[a-z_\d]+: \d+ (?=[A-Z])|[a-z\d]*_[a-z_\d]+: \d+ )/
 
 const anyOf = (...patterns: RegExp[]): RegExp =>
   new RegExp(patterns.map(({ source }) => source).join('|'), 'i')
@@ -97,6 +98,23 @@ const verdictIn = (lines: readonly Line[]): { at: number; text: string | undefin
   return { at: at < 0 ? lines.length : at, text: lines[at]?.text }
 }
 
+/** LXC has given up with this line, and only cleans up afterwards. */
+const LXC_END = /^Failed to (?:initialize|spawn) container/
+const LXC_HOOK = /^Failed to run lxc\.hook/
+/** Each caller of what has failed adds such a line, without a name or a reason. */
+const LXC_CALLER = /^Failed to [\w .-]*$/
+
+/** LXC also logs errors that it gets over, so its last one with a reason counts. If a hook has failed, none does. */
+const dropSurvivedErrors = (lines: readonly Line[]): readonly Line[] => {
+  const end = lines.findIndex(({ text }) => LXC_END.test(text))
+  const before = lines.slice(0, Math.max(end, 0))
+  const last = before.findLast(
+    ({ text, isError }) =>
+      isError && (LXC_HOOK.test(text) || !(HOLLOW.test(text) || LXC_CALLER.test(text))),
+  )
+  return last ? before.filter((one) => !one.isError || one === last) : lines
+}
+
 /** Later complaints follow from the first, or come from cleaning up. QEMU and hooks die with their last. */
 const complaintsIn = (lines: readonly Line[], isQemuStart: boolean): string[] => {
   const said = lines
@@ -131,7 +149,7 @@ export const explain = (log: readonly string[]): LogExplanation => {
   const isQemuStart = lines[at]?.isEnd === true && text?.startsWith('start failed: ') === true
   const isTelling = text !== undefined && !HOLLOW.test(text)
   return {
-    causes: isTelling ? [text] : complaintsIn(lines.slice(0, at), isQemuStart),
+    causes: isTelling ? [text] : complaintsIn(dropSurvivedErrors(lines.slice(0, at)), isQemuStart),
     verdict: text ?? lines.at(-1)?.text ?? '',
   }
 }

@@ -47,6 +47,17 @@ const debug = (line: string) => [
   `DEBUG    utils - utils.c:run_buffer:560 - Script exec hook 303 produced output: ${line}`,
   ...HOOK,
 ]
+const SURVIVED = 'cgroup_tree_create: 771 No such file or directory - Failed to create "lxc.pivot"'
+const spawn = (line: string) => [
+  SURVIVED,
+  `lxc_map_ids: 3708 ${line}`,
+  'lxc_spawn: 1788 Failed to set up id mapping.',
+  '__lxc_start: 2107 Failed to spawn container "303"',
+  'lxc_delete_network: 4173 Operation not permitted - Failed to remove "veth303i0"',
+  "TASK ERROR: startup for container '303' failed",
+]
+const NO_RANGE =
+  'newuidmap failed to write mapping "newuidmap: uid range [0-65536) -> [100000-165536) not allowed": newuidmap 1513 0 100000 65536'
 const NO_ACL = 'rsync: [generator] set_acl: sys_acl_set_file(a, B): Operation not supported (95)'
 const PIN = "error fetching datastores - fingerprint 'AA:BB' not verified, abort!"
 
@@ -57,6 +68,7 @@ for (const [logOf, line, code] of [
   [verdict, 'pbs: error fetching datastores - 401 Unauthorized', 'login-refused'],
   [debug, "directory '/run/ctshare/' does not exist", 'no-folder'],
   [debug, "unsupported debian version '14.1'", 'unknown-system'],
+  [spawn, NO_RANGE, 'unknown'],
   [backup, NO_ACL, 'no-acl'],
   [backup, 'tar: ./srv/a: Cannot open: Permission denied', 'file-denied'],
   [backup, 'tar: ./no quorum: Cannot open: Bad message', 'unknown'],
@@ -158,6 +170,12 @@ cp: cannot stat 'x'
 dpkg: error processing package b (--configure):
  installed b package post-installation script subprocess returned error exit status 1`
   assert.is(causeIn(log), "dpkg: error processing package b (--configure): cp: cannot stat 'x'")
+})
+
+test('an error that LXC has got over is not the cause of a failed hook', () => {
+  const end = '__lxc_start: 2039 Failed to initialize container "303"'
+  const { code, hasCause } = reasonIn([SURVIVED, HOOK[0], end, HOOK[1]])
+  assert.equal([code, hasCause], ['pre-start', false])
 })
 
 test.run()
