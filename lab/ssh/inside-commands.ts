@@ -252,6 +252,7 @@ const scripts = new Map<string | undefined, Script>([
   ['docker', docker],
   ['log', log],
   ['application-log', applicationLog],
+  ['ask-address', (_, guest) => ({ out: insideOf(guest).answeringCards?.join('\n') ?? '' })],
   ['ask-http', (args, guest, _, world) => askHttp(args, guest, world)],
   ['ask-protocol', (args, guest, _, world) => askProtocol(args, guest, world)],
   ['read-ports', (_, guest) => ({ out: readRules(guest) })],

@@ -65,6 +65,7 @@ const scripts: Record<string, Script> = {
   'space-content': async ([path = ''], _, world) =>
     lines(JSON.stringify(await callAsRoot(world, 'GET', path, {})), '== end'),
   unlock: ([cli = '', vmid = ''], place, world) => answerTo([cli, 'unlock', vmid], place, world),
+  'ask-address': inNetworkOfGuest,
   'ask-http': inNetworkOfGuest,
   'ask-port': inNetworkOfGuest,
 }

@@ -68,6 +68,8 @@ export type LabInside = {
   hasShareServer?: boolean
   /** It drops the packets of clients; `inside`: also those from the guest itself. */
   firewall?: 'outside' | 'inside' | undefined
+  /** The MAC addresses that answer a question of the guest for its own address. */
+  answeringCards?: string[]
   /** The servers that it is connected to, while they run. */
   servers?: { vmid: number; port: number }[] | undefined
   /** Its checks of HTTP get a certificate that ended at this time (ms). */

@@ -51,7 +51,8 @@ export const diagnoseFromOutside = ({ state, proxy }: OutageEvidence): FoundCaus
   return proxy?.isDead ? { reason: 'proxy-dead', detail: proxy.name } : undefined
 }
 
-export const diagnoseAddress = ({ move }: OutageEvidence): FoundCause | undefined => {
+export const diagnoseAddress = ({ move, rival }: OutageEvidence): FoundCause | undefined => {
+  if (rival && !move) return { reason: 'address-taken', detail: rival }
   if (!move) return undefined
   const { from, to } = move
   return to

@@ -439,6 +439,16 @@ const meanings = {
     isCertain: true,
     lies: 'guest',
   },
+  'address-taken': {
+    cause: 'blocked',
+    blame: 'outside',
+    says: '{service} runs, but the address {detail}',
+    past: 'Another device had the address of its guest',
+    advice:
+      'Give one of the two another address, and keep fixed addresses out of the range of your DHCP server.',
+    isCertain: true,
+    lies: 'guest',
+  },
   'address-changed': {
     cause: 'blocked',
     blame: 'outside',

@@ -27,7 +27,7 @@ import type { InsideAnswer } from './types.ts'
 const NO_PROGRAM = 69
 
 /** `$1`: the VMID of a container, whose network the node's program enters; empty in a virtual machine. */
-const entering = (
+export const entering = (
   program: string,
 ): string => `command -v ${program} >/dev/null || exit ${NO_PROGRAM}
 enter=; [ -n "$1" ] && { pid=$(lxc-info -n "$1" -pH) && [ -n "$pid" ] || exit 1; enter="nsenter -t $pid -n"; }
@@ -124,15 +124,15 @@ export type InsideQuestion = {
 /** `no-program`: a VM has no curl or Perl. Undefined: the guest could not be entered. */
 type Reply = InsideAnswer | 'no-program' | undefined
 
-type Asking = { ssh: Pick<Ssh, 'exec'>; guest: Machine; signal: AbortSignal }
+export type Asking = { ssh: Pick<Ssh, 'exec'>; guest: Machine; signal: AbortSignal }
 
-const run = async (
+export const run = async (
   { ssh, guest, signal }: Asking,
   script: string,
   args: string[],
   limitS: number,
   more: Pick<ScriptCall, 'input' | 'maxBytes'> = {},
-) => {
+): Promise<string | undefined> => {
   const timeoutMs = seconds(limitS + 15)
   const { code, stdout } = await (guest.kind === 'lxc'
     ? runOn(ssh, nodeMachine(guest.node), {

@@ -179,6 +179,23 @@ const findMove = (
   return to && to !== from ? { from, to } : undefined
 }
 
+/** A second card of the guest itself answers too, so only its configuration tells a stranger. */
+const findRival = (
+  state: CheckState,
+  guest: GuestState,
+  scene: OutageScene,
+): string | undefined => {
+  const { address, cards = [] } =
+    scene.examinationOf?.(state.check.name)?.samples.at(-1)?.claims ?? {}
+  const own = scene.hardwareOf?.(guest.vmid)?.macs
+  const card = own && cards.find((one) => !own.includes(one))
+  if (!card) return undefined
+  const other = scene.snapshot.guests.find(({ vmid }) =>
+    scene.hardwareOf?.(vmid)?.macs.includes(card),
+  )
+  return `${address} is also used by ${other ? nameMachine(other) : `another device, with the MAC address ${card}`}`
+}
+
 export const evidenceFor = (state: CheckState, scene: OutageScene): OutageEvidence => {
   const guest = guestOf(state, scene)
   const look = guest && scene.inside?.(machineKey(guest))
@@ -204,6 +221,7 @@ export const evidenceFor = (state: CheckState, scene: OutageScene): OutageEviden
     needs: inside ? listNeedStates(state, scene) : [],
     isUnrelated,
     move: guest?.vmid ? findMove(state, guest, scene) : undefined,
+    rival: guest?.vmid ? findRival(state, guest, scene) : undefined,
     servesOthers: others.some(
       (one) =>
         one.status === 'up' &&

@@ -19,6 +19,7 @@ import {
 } from '../../../cluster/state/machines.ts'
 import { describeLacks, findApplicationBehind, listCutOff, listNeeded } from '../needs.ts'
 import { diagnoseState } from '../state.ts'
+import { listAnsweringCards } from './ask-address.ts'
 import { askInside, sendsSecrets } from './ask-inside.ts'
 import { ownObjectOf } from './failing-checks.ts'
 import {
@@ -313,12 +314,19 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
     lookMs.set(machineKey(guest), clock.now() - began)
     const inside = insides.of(machineKey(guest))
     if (!inside || inside.isFromAgent) return
+    let claims: string[] | undefined
     for (const state of listFailingIn(machineKey(guest))) {
       const lastAt = records.get(state.check.name)?.samples.at(-1)?.at
       if (inside.at < state.since || inside.at === lastAt) continue
       if (mayFailBehind(state)) await options.virtualHosts?.read(guest)
       await lookIntoNeeds(state)
-      record(state, await takeSample(guest, state, inside))
+      const sample = await takeSample(guest, state, inside)
+      const address = guest.vmid && options.addressOf(guest.vmid)
+      if (address && sample.answer?.is === 'passes') {
+        claims ??= await listAnsweringCards({ ssh, guest, signal: closing.signal }, address)
+        sample.claims = { address, cards: claims }
+      }
+      record(state, sample)
     }
   }
 

@@ -23,6 +23,8 @@ export type CheckSample = {
   /** The port that was asked, and the answer; undefined if it could not be asked. */
   port: number | undefined
   answer: InsideAnswer | undefined
+  /** If it passes inside: the MAC addresses that answer for the address of its guest. */
+  claims?: { address: string; cards: readonly string[] } | undefined
   /** The look has shown a socket on that port. */
   isListening?: boolean | undefined
   service: ExaminedService | undefined
@@ -110,6 +112,8 @@ export type OutageEvidence = {
   suspectedNeed?: string | undefined
   /** When something that the service needs, or may need, last came back. */
   needBackAt?: number | undefined
+  /** Another device answers for the address of the guest. This text names both. */
+  rival?: string | undefined
   /** The guest gets its address by DHCP, and no longer has the address of the check. `to`: its present address. */
   move?: { from: string; to: string | undefined } | undefined
 }
