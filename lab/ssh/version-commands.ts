@@ -26,10 +26,25 @@ const report: GuestScript = (_, guest) => {
   )
 }
 
+const compare: GuestScript = (_, { data }, __, { now }) => {
+  if (!data?.differences) return lines('end')
+  const rows = Object.entries(data.differences).map(
+    ([path, { at }]) => `differs\t${Math.floor(at / 1000)}\tchanged\t${path}\t1\t0\t0\t\t\t\t`,
+  )
+  return lines(`now ${Math.floor(now() / 1000)}`, ...rows, 'compared', 'end')
+}
+
 export const versionScripts: Record<string, GuestScript> = {
   'versions-start': start,
   'versions-report': report,
   'baseline-take': () => lines('end'),
+  'baseline-compare': compare,
+  'baseline-readers': ([, ...programs], { data }) =>
+    lines(
+      ...Object.entries(data?.differences ?? {})
+        .filter(([, { readBy = '' }]) => programs.includes(readBy))
+        .map(([path]) => path),
+    ),
   'data-list': (_, guest) => lines(...(guest.data?.dataListing ?? []), 'end'),
   'data-run': () => lines('end'),
   'program-set-aside': () => lines('end'),

@@ -69,6 +69,8 @@ export type Node = {
   }
   /** While it runs this kernel, its containers fail in their pre-start hook. */
   badKernel?: string
+  /** Returns the lines with which LXC refuses to start this container. Without any, it starts. */
+  listStartErrors?: (vmid: number) => Promise<string[]>
   /** A DKMS module that does not build for a new kernel, which then stays unconfigured. */
   brokenModule?: string
   isDpkgInterrupted?: boolean
@@ -128,6 +130,8 @@ export type GuestData = {
   keptVersions?: Record<string, number>
   /** The lines that list the data of its services. */
   dataListing?: string[]
+  /** The files that differ from its baseline, with the time of their change (ms) and a program that reads them. */
+  differences?: Record<string, { at: number; readBy?: string }>
   /** Its configuration by path, with the time of the last write (ms). Jarvis surveys only a guest that has files. */
   files?: Record<string, { text: string; at: number }>
   /** Its main service needs a folder in /tmp. */

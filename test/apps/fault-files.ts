@@ -6,7 +6,7 @@ import { z } from 'zod'
 import { messageOf } from '../../lib/base/errors.ts'
 import { addNeeded, type GuestFile, REAL_NODE } from './guest-files.ts'
 
-const KINDS = ['run', 'waitS', 'snapshot', 'backup', 'reboot', 'look', 'tool'] as const
+const KINDS = ['run', 'waitS', 'snapshot', 'backup', 'reboot', 'settings', 'look', 'tool'] as const
 
 const step = z
   .strictObject({
@@ -16,6 +16,7 @@ const step = z
     snapshot: z.string().regex(/^[a-z][\w-]+$/i),
     backup: z.literal(true),
     reboot: z.literal(true),
+    settings: z.record(z.string(), z.string()),
     look: z.literal(true),
     tool: z.string(),
     args: z.record(z.string(), z.unknown()),

@@ -3,6 +3,7 @@
 import type { Server } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { callAsRoot } from '../../lab/proxmox/as-root.ts'
+import { defaultsOf } from '../../lab/proxmox/endpoints/guests.ts'
 import { messageOf } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Container } from './container.ts'
@@ -63,7 +64,12 @@ export const playFault = async ({
     if (step.reboot && role === 'node') {
       await stop()
       while (!isRunning()) await sleep(1000)
-    } else if (step.reboot) await post(`lxc/${vmid}/status/reboot`)
+    } else if (step.reboot)
+      await post(`lxc/${vmid}/status/reboot`).catch((error) => trace(messageOf(error)))
+    if (step.settings) {
+      const guest = node.lab.world.guest(vmid)!
+      guest.own = { ...(guest.own ?? defaultsOf(guest)), ...step.settings }
+    }
     if (step.look) {
       const { owner } = await ensureSession()
       await owner.ask(paths.guestFiles(role === 'node' ? NODE : `${vmid}`), {})

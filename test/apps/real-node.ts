@@ -14,6 +14,8 @@ import { BED, type Container } from './container.ts'
 const API_PORT = 8006
 const SSH_PORT = 8022
 const LOGIN_MS = 15_000
+/** A fault may install this program, which stands for the work of LXC on the node. */
+const START_HOOK = '/usr/local/sbin/bed-start'
 
 const SIMULATED_SCRIPT =
   /^(pvesh|unlock|ceph|ha-maintenance|drop-raw-lines|zfs-.*|space-(content|pool))$/
@@ -72,6 +74,10 @@ export const connectNode = async (lab: Lab, node: Container): Promise<void> => {
   })
   const blob = (ssh2.utils.parseKey(key) as ParsedKey).getPublicSSH().toString('base64')
   await node.run(`echo 'ssh-ed25519 ${blob} jarvis' | tee -a /root/.ssh/authorized_keys{,2}`, 20)
+  place.node.listStartErrors = async (vmid) => {
+    const { ok, output } = await node.run(`[ ! -x ${START_HOOK} ] || ${START_HOOK} ${vmid}`, 20)
+    return ok ? [] : output.split('\n')
+  }
   place.node.ip = address
   lab.nodes[0]!.address = `${address}:${API_PORT}`
   hosts[0]!.port = SSH_PORT

@@ -30,7 +30,10 @@ export const startGuest = async (
     log(`lxc_init: 845 Failed to run lxc.hook.pre-start for container "${vmid}"`)
     throw new Error(`startup for container '${vmid}' failed`)
   }
-  const { badKernel, kernel } = world.node(guest.node) ?? {}
+  const { badKernel, kernel, listStartErrors } = world.node(guest.node) ?? {}
+  const errors = listStartErrors ? await listStartErrors(vmid) : []
+  for (const line of errors) log(line)
+  if (errors.length > 0) throw new Error(`startup for container '${vmid}' failed`)
   if (kind === 'lxc' && badKernel && badKernel === kernel?.running) {
     log(`lxc_init: 845 Failed to run lxc.hook.pre-start for container "${vmid}"`)
     if (isDebugged)

@@ -13,6 +13,7 @@ import type { ConfigReading, GuestInventory } from '../guest-inventory.ts'
 import type { Guests } from '../proxmox/guests.ts'
 import type { Ssh } from '../ssh/ssh.ts'
 import type { ClusterSnapshot } from '../state/types.ts'
+import { createStartComparisons, type StartComparisons } from './baseline/failed-starts.ts'
 import type { FileCopies } from './copies.ts'
 import { RUN_GAP_MS } from './dpkg-log.ts'
 import { createGuestPast, type GuestPast } from './guest-past.ts'
@@ -41,7 +42,7 @@ export type Changes = Pick<GuestPast, 'snapshotsOf' | 'startsOf'> & {
   surveyOf(key: string): Survey | undefined
   /** Surveys the node of a failing object, once for each failure that began at `since` (ms). */
   surveyAround(object: string, since: number): void
-  /** Tells whether a survey of the node of this object is under way. */
+  /** Tells whether a survey or a comparison of the node of this object is under way. */
   isSurveyingAround(object: string): boolean
   ownPathsOf(key: string): OwnPaths
   setOwnPaths(key: string, paths: OwnPaths): void
@@ -49,6 +50,7 @@ export type Changes = Pick<GuestPast, 'snapshotsOf' | 'startsOf'> & {
   versions: VersionStore
   /** Undefined without SSH. */
   surveyor: Surveyor | undefined
+  startComparisons: StartComparisons | undefined
   /** Deletes what is too old, of all sites. Returns the number of rows. */
   sweep(): number
   close(): void
@@ -178,6 +180,15 @@ export const createChanges = (options: ChangesOptions): Changes => {
     })
   const nodes = surveyor && watchNodes(surveyor, options)
 
+  const startComparisons =
+    ssh &&
+    createStartComparisons({
+      ...options,
+      ssh,
+      hasBaseline: (node) => versions.inspectionOf(keyOf('node', node))?.baseline?.exists === true,
+      onCompared: () => options.cluster.lookSoon(),
+    })
+
   const findNodeOf = (object: string): string | undefined => {
     const { guests, storages } = snapshot()
     return (
@@ -239,7 +250,11 @@ export const createChanges = (options: ChangesOptions): Changes => {
     },
     revertOf,
     surveyAround,
-    isSurveyingAround: (object) => nodes?.isSurveying(findNodeOf(object) ?? '') === true,
+    isSurveyingAround(object) {
+      const node = findNodeOf(object) ?? ''
+      return nodes?.isSurveying(node) === true || startComparisons?.isRunning(node) === true
+    },
+    startComparisons,
     snapshotsOf: past.snapshotsOf,
     startsOf: past.startsOf,
     copies,

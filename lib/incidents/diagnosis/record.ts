@@ -130,7 +130,14 @@ export type Suspect = {
   faulty?: FaultyFile | undefined
   /** These arguments of `change_revert` take back a change of the node itself, or the raw lines of a container. */
   onNode?:
-    | { node: string; changes: number[]; path?: string; lines?: number[]; packages?: string[] }
+    | {
+        node: string
+        changes?: number[]
+        differences?: string[]
+        path?: string
+        lines?: number[]
+        packages?: string[]
+      }
     | undefined
   smallest?: SmallestRevert | undefined
   /** The data has left this folder, so the file cannot go back whole. */

@@ -51,7 +51,10 @@ export type OutageScene = {
   connectionsOf?: Insides['connectionsOf'] | undefined
   virtualHostsOf?: VirtualHosts['of'] | undefined
   changes?:
-    | Pick<Changes, 'of' | 'startsOf' | 'surveyOf' | 'copies' | 'surveyor' | 'versions'>
+    | Pick<
+        Changes,
+        'of' | 'startsOf' | 'surveyOf' | 'copies' | 'surveyor' | 'versions' | 'startComparisons'
+      >
     | undefined
   /** The checks of this site; their `guest` is a bare VMID. */
   checks?: readonly CheckState[] | undefined

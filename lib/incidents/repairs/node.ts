@@ -87,7 +87,7 @@ const nameRevert = (suspect: Suspect): Phrase => {
     return [['revert', `the faulty passage of ${basename(onNode.path!)} on ${nameOf(onNode.node)}`]]
   const [verb, what] = nameWayBack({
     ...suspect,
-    subject: onNode!.path ?? onNode!.packages![0]!,
+    subject: onNode!.path ?? (onNode!.differences ?? onNode!.packages)![0]!,
   })[0]!
   return [[verb, `${what} on ${nameOf(onNode!.node)}`]]
 }

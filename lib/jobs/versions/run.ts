@@ -77,7 +77,12 @@ const renewBaseline = async (
     .map(([path]) => path)
     .filter((path) => path.startsWith('/etc/'))
     .slice(0, MOST_NEEDED)
-  const args = [verb, needed.join('\n'), ...listProvedStarts({ services, lagMs }).map(String)]
+  // A guest shows damage on its node only at its next start, as a service does.
+  const ofGuests = (guest.kind === 'node' ? site.cluster.snapshot().guests : []).flatMap(
+    ({ node, uptime }) => (node === guest.node && uptime ? Math.floor(at / 1000 - uptime) : []),
+  )
+  const starts = [...listProvedStarts({ services, lagMs }), ...ofGuests]
+  const args = [verb, needed.join('\n'), ...starts.map(String)]
   const call = { script: TAKE_BASELINE, args, signal, timeoutMs: seconds(TAKES_S) }
   const { stdout } = await runOn(site.ssh, guest, call)
   const known = versions.inspectionOf(key)!

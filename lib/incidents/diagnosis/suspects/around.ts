@@ -8,6 +8,7 @@ import type { GuestState } from '../../../cluster/state/types.ts'
 import { listDiagnoses, type Suspect } from '../record.ts'
 import type { OutageScene } from '../scene.ts'
 import { lacksStorage, listNodeSuspects } from './node.ts'
+import { listNodeDifferences } from './node-differences.ts'
 import { findRawEdit } from './node-files.ts'
 import { rankSuspects } from './rank.ts'
 import { isStartExplained, listSettingSuspects, type Timeline } from './settings.ts'
@@ -90,7 +91,10 @@ export const listSuspectsAround = (problem: FailingProblem, scene: OutageScene):
   const raw = settings.find((one) => one.settings?.some(({ key }) => isRaw(key)))
   const edit = raw && findRawEdit(place.changes, guest!.vmid, timeline)
   if (edit) raw.onNode = { node, changes: [edit.change.id], path: edit.item.path }
-  const ofNode = listNodeSuspects(place, problem, timeline)
+  const ofNode = [
+    ...listNodeSuspects(place, problem, timeline),
+    ...listNodeDifferences(node, problem, timeline, scene),
+  ]
   // A bridge or a volume goes missing by an edit, and hardly by an update.
   const isExplained =
     (isStartExplained(problem) && !lacksStorage(problem)) || rankSuspects(settings)[0]?.isCause

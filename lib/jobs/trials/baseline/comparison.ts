@@ -21,7 +21,9 @@ export const compareNow = async (request: TrialRequest): Promise<Comparison> => 
   const { services = [], lagMs } = site.changes.surveyOf(key) ?? {}
   const own = services.filter(({ name }) => name === service?.name)
   const [start = 0] = listProvedStarts({ services: own, lagMs })
-  const since = site.changes.surveyor?.comparisons.of(key)?.since ?? start
+  const isOfStart = guest.ref.kind === 'node' && !service
+  const ofStart = isOfStart ? site.changes.startComparisons?.last(guest.ref.node) : undefined
+  const since = (ofStart ?? site.changes.surveyor?.comparisons.of(key))?.since ?? start
   const output = await runScript(
     reaching(request, request.differences ?? [], 'ro'),
     COMPARE_BASELINE,
