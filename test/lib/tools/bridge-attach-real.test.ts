@@ -84,6 +84,14 @@ test('the ports of a container, of its firewall and of a VM are attached again',
   assert.is((await t.prepare()).code, 'nothing-to-mend')
 })
 
+test('a guest is loose too if the bridge of its VLAN has lost the way to the card', (t) => {
+  t.run(`ip link add vmbr0v20 up type bridge; ip link set tap103i0 master vmbr0v20
+    ip link add eno1.20 up master vmbr0v20 type veth peer name switch`)
+  assert.equal(t.list(), [])
+  t.run('ip link set eno1.20 nomaster')
+  assert.equal(t.list(), ['loose tap103i0'])
+})
+
 test('a card that is disconnected or routed on purpose is no finding, nor is a link without a guest', (t) => {
   t.run(`${RESTART}; sed -i '1s/$/,link_down=1/' /etc/pve/lxc/102.conf
     ip route add 192.0.2.101 dev veth101i0; rm /etc/pve/qemu-server/103.conf`)

@@ -12,11 +12,16 @@ export type LoosePort = {
 
 /**
  * A card is the link vethNiM or tapNiM. With a firewall, it hangs on a bridge of its own, which the pair fwlnNiM and
- * fwprNpM connects (pve-common, PVE/Network.pm). A link with an address or a route is routed on purpose.
+ * fwprNpM connects (pve-common, PVE/Network.pm). Unless its bridge knows VLANs, a card with a tag hangs on a bridge
+ * such as vmbr0v20, which needs a port to the outside. A link with an address or a route is routed on purpose.
  */
 const LIST = String.raw`list_loose() {
   links=$(ip -o link) || return
-  echo "$links" | grep -v ' master ' | sed -nE 's/^[0-9]+: ((veth|tap|fwln|fwpr)([0-9]+)[ip]([0-9]+))[@:].*/\1 \3 \4/p' |
+  echo "$links" | awk '
+    { row[NR] = $0; name = $2; sub(/[@:].*/, "", name); for (i = 3; i < NF; i++) if ($i == "master") master[NR] = $(i + 1) }
+    name !~ /^(veth|tap|fwpr)[0-9]+[ip][0-9]+$/ { has_uplink[master[NR]] }
+    END { for (n = 1; n <= NR; n++) if (master[n] == "" || (master[n] ~ /^vmbr[0-9]+v[0-9]+$/ && !(master[n] in has_uplink))) print row[n] }' |
+    sed -nE 's/^[0-9]+: ((veth|tap|fwln|fwpr)([0-9]+)[ip]([0-9]+))[@:].*/\1 \3 \4/p' |
     while read -r link vmid card; do
       [ -z "$(ip -4 route show table all dev "$link" 2>/dev/null)" ] || continue
       port="veth$vmid"i$card file=/etc/pve/lxc/$vmid.conf
