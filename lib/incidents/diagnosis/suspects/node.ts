@@ -13,18 +13,17 @@ import { findEditOfLine, listSuspectEdits } from './node-files.ts'
 import { listStandingItems } from './reverted.ts'
 import { type Timeline, UNPROVED_MS } from './settings.ts'
 import type { FailingProblem } from './types.ts'
+import { MOST_NAMED } from './words.ts'
 
-/** Of the many packages of an update, these can stop a guest or the node. */
+/** Of the many packages of an update, these are known to run a guest, the node or its storages, and so can go back. */
 const PACKAGES = {
   lxc: /^(?:lxc|pve-container|apparmor$)/,
   qemu: /^(?:pve-qemu|qemu-server|pve-edk2|swtpm$)/,
   node: /^(?:pve-|libpve-|proxmox-widget|corosync$|ifupdown2$|systemd$|zfsutils)/,
+  storage: /^(?:libpve-storage|zfsutils|lvm2$|open-iscsi$|nfs-common$|cifs-utils$|ceph-common$)/,
 }
-/** Proxmox reads its storages through these. Any other package of the same minutes is named, but not blamed. */
-const OF_STORAGES =
-  /^(?:libpve-storage|zfsutils|lvm2$|open-iscsi$|nfs-common$|cifs-utils$|ceph-common$)/
-/** Proxmox polls each storage, so an update shows soon there, unless it takes long itself. */
-const STORAGE_SHOWS_MS = hours(1)
+/** Proxmox polls each storage, so an update shows within this time there. Any other package is named for as long. */
+const SOON_MS = hours(1)
 /** A bad kernel may take hours to freeze a VM or a network card. */
 const SHOWS_MS = days(1)
 
@@ -107,22 +106,29 @@ export const listNodeSuspects = (
   // An application on the node does not run on the packages of Proxmox.
   if (!guest && problem.outage?.diagnoses.length) return suspects
   const runs = changes.filter((one) => one.kind === 'packages' && one.earliest <= timeline.failedAt)
-  for (const { change: last, item } of listStandingItems<PackageChange>(runs)) {
+  const updated = listStandingItems<PackageChange>(runs).filter(
+    ({ change, item }) => open.includes(change) && item.before && item.before !== item.after,
+  )
+  const recent = updated.filter(({ change }) => change.latest > timeline.failedAt - SOON_MS)
+  const blamed = (isOfStorage ? recent : updated).filter(({ item }) =>
+    PACKAGES[isOfStorage ? 'storage' : (guest?.kind ?? 'node')].test(item.name),
+  )
+  const suspectUpdate = (item: PackageChange, what: Partial<Suspect>): Suspect => {
     const { name, before, after } = item
-    if (!open.includes(last) || !before || before === after) continue
-    const fits = isOfStorage
-      ? last.latest > timeline.failedAt - STORAGE_SHOWS_MS
-      : PACKAGES[guest?.kind ?? 'node'].test(name)
-    if (!fits) continue
     // Jarvis installs the newer version again if the former one has not helped.
     const change = open.findLast((one) => hasStep(one, item))!
     const onNode = { node, changes: [change.id], packages: [name] }
-    const what: Partial<Suspect> = { before, after, onNode, canRevert: true }
-    // The services of Proxmox load their Perl modules only when they start.
-    if (problem.proxmoxFaults?.some(({ cannotLoad }) => cannotLoad)) what.evidence = 'first-start'
-    if (isOfStorage && OF_STORAGES.test(name)) what.evidence = 'first-start'
-    else if (isOfStorage) Object.assign(what, { evidence: 'nearby', canRevert: false })
-    suspects.push(suspect(change, name, what))
+    return suspect(change, name, { before, after, onNode, ...what })
   }
+  // The services of Proxmox load their Perl modules only when they start.
+  const isProved = isOfStorage || problem.proxmoxFaults?.some(({ cannotLoad }) => cannotLoad)
+  for (const { item } of blamed)
+    suspects.push(
+      suspectUpdate(item, { canRevert: true, ...(isProved && { evidence: 'first-start' }) }),
+    )
+  // A service in a guest loads no package of its node.
+  if (blamed.length > 0 || listDiagnoses(problem).length > 0) return suspects
+  for (const { item } of recent.slice(0, MOST_NAMED))
+    suspects.push(suspectUpdate(item, { evidence: 'nearby' }))
   return suspects
 }

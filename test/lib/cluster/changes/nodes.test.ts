@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { days } from '../../../../lib/base/clock.ts'
+import { days, minutes } from '../../../../lib/base/clock.ts'
 import { createFileCopies } from '../../../../lib/cluster/changes/copies.ts'
 import { listUsedPackages } from '../../../../lib/cluster/changes/programs/packages.ts'
 import { createSurveyor } from '../../../../lib/cluster/changes/services/surveyor.ts'
@@ -73,6 +73,23 @@ test('only the packages that run a guest are suspects, until it has started with
     ['lxc-pve on pve'],
   )
   assert.equal(list(days(3)), [])
+})
+
+test('a package that no list knows is named, but not offered, if a start fails right after it', () => {
+  const list = (names, failedAt, problem = { failedStart: {} }) => {
+    const items = names.map((name) => ({ name, before: '1', after: '2' }))
+    const changes = [{ id: 1, kind: 'packages', earliest: days(2), latest: days(2), items }]
+    return listNodeSuspects({ node: 'pve', guest: { kind: 'lxc' }, changes }, problem, {
+      goodStartAt: days(1),
+      failedAt,
+      isFirstStart: true,
+    }).map(({ subject, evidence, canRevert }) => [subject, evidence, canRevert])
+  }
+  const soon = days(2) + minutes(10)
+  assert.equal(list(['libseccomp2'], soon), [['libseccomp2 on pve', 'nearby', false]])
+  assert.equal(list(['libseccomp2', 'lxc-pve'], soon), [['lxc-pve on pve', 'first-start', true]])
+  assert.equal(list(['libseccomp2'], days(3)), [])
+  assert.equal(list(['libseccomp2'], soon, { outage: { diagnoses: [{ reason: 'failed' }] } }), [])
 })
 
 test('an update is the likely cause if a service of Proxmox cannot load its modules', () => {
