@@ -51,6 +51,8 @@ const extendToPresent = (item: FileChange, { survey, service }: SuspectInquiry):
   return { path, how: after ? 'edited' : 'deleted', before, after }
 }
 
+const NOTE_OR_COPY = /\.(?:bak|orig|old|save|md|txt)$|README/
+
 /** A change of comments, a copy beside a file, and a change that was taken back alter nothing. */
 const hasEffect = (item: FileChange, inquiry: SuspectInquiry): boolean => {
   const { path, before, how } = item
@@ -61,7 +63,9 @@ const hasEffect = (item: FileChange, inquiry: SuspectInquiry): boolean => {
   if (isLostFolder(item) && inquiry.flaw?.kind !== 'missing-file') return false
   if (rateNaming(item, inquiry) > 0 && how !== 'edited') return true
   if (before?.type === 'folder') return inquiry.flaw?.kind === 'missing-file'
-  if (/\.(?:bak|orig|old|save|md|txt)$|README/.test(path)) return false
+  // A copy has the words of its original, so only its own name in the error counts.
+  const isNamed = rateNaming({ path, how: 'unproved' }, inquiry) > 0
+  if (NOTE_OR_COPY.test(path) && !isNamed) return false
   const [was, is] = readVersions(item, inquiry) ?? []
   return was === undefined || was !== is
 }
