@@ -1,7 +1,7 @@
 /** JSON responses of the routes for incidents. */
 import * as z from 'zod'
 import { moment } from '../../lib/base/output/encode.ts'
-import { causes } from '../../lib/incidents/diagnosis/reasons.ts'
+import { causes } from '../../lib/incidents/diagnosis/causes.ts'
 
 export const incident = () =>
   z.strictObject({

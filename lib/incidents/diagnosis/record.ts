@@ -11,9 +11,10 @@ import type {
 } from '../../cluster/changes/types.ts'
 import type { ServiceOwner } from '../../cluster/inside/types.ts'
 import type { RecentUpdate } from '../../cluster/state/past.ts'
+import type { Cause } from './causes.ts'
 import type { Flaw } from './errors/flaws.ts'
 import type { InsideAnswer } from './evidence/types.ts'
-import type { Cause, OutageReason } from './reasons.ts'
+import type { OutageReason } from './reasons.ts'
 import { meaningOf } from './reasons.ts'
 
 /** What the examination has shown of a service that runs and fails. */

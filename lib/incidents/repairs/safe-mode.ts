@@ -1,7 +1,7 @@
 /** Brings Home Assistant back without its custom integrations. */
 
 import { CORE } from '../../cluster/inside/home-assistant.ts'
-import { liesElsewhere } from '../diagnosis/reasons.ts'
+import { liesElsewhere } from '../diagnosis/causes.ts'
 import { listDiagnoses } from '../diagnosis/record.ts'
 import { canRuleOutIntegrations } from '../diagnosis/suspects/supervised.ts'
 import { type Repair, vmidOf } from './repair.ts'

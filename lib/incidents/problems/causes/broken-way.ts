@@ -5,6 +5,7 @@ import { isKeyOf, keyOf } from '../../../base/keys.ts'
 import { harmless } from '../../../base/sanitize.ts'
 import { machineOf } from '../../../cluster/checks/define.ts'
 import type { CheckState } from '../../../cluster/checks/types.ts'
+import { CAUSE_WORDS } from '../../diagnosis/causes.ts'
 import { diagnosisOf } from '../../diagnosis/evidence/collect.ts'
 import {
   applicationsIn,
@@ -13,7 +14,7 @@ import {
   WAIT_FOR_CAUSE_MS,
 } from '../../diagnosis/evidence/failing-checks.ts'
 import { isListedIn } from '../../diagnosis/evidence/groups.ts'
-import { CAUSE_WORDS, describePast, meaningOf } from '../../diagnosis/reasons.ts'
+import { describePast, meaningOf } from '../../diagnosis/reasons.ts'
 import { listDiagnoses } from '../../diagnosis/record.ts'
 import { vmidOf } from '../../repairs/repair.ts'
 import type { Problem } from '../problems.ts'
