@@ -232,8 +232,10 @@ export const createRecorder = (options: Options): Recorder => {
         continue
       }
       if (entry.phase === 'present') unseen.delete(incident.id)
+      const hasFlapped =
+        (entry.problem.outage?.flappedAt ?? 0) > (incident.outage?.flappedAt ?? Infinity)
       // It is back, so what was credited has not ended it.
-      if (entry.phase === 'present' && incident.end) credits.delete(incident.id)
+      if (entry.phase === 'present' && (incident.end || hasFlapped)) credits.delete(incident.id)
       const faults = newFaults(incident, entry)
       const isWorse = byUrgency(entry.problem, incident) < 0 || faults.length > 0
       const victims = newVictims(incident, entry)
@@ -246,6 +248,7 @@ export const createRecorder = (options: Options): Recorder => {
       if (
         !isOpenAgain &&
         !isNews &&
+        !hasFlapped &&
         !isEndOutdated(incident) &&
         (incident.nextStep ?? '') === (entry.problem.nextStep ?? '') &&
         !hasOtherChecks(incident, entry) &&

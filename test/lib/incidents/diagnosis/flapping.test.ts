@@ -136,6 +136,8 @@ test('Core of Home Assistant OS gets a restart, and one more outage shows that i
   await vanish()
   assert.is(outages()[0].incident, incident)
   assert.match(step().text, 'The problem is back after restarting')
+  await until(() => stage.incidents.find(incident).endedAt, minutes(35))
+  assert.is(stage.incidents.find(incident).end.cause.is, 'itself')
 })
 
 test.run()
