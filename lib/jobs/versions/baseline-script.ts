@@ -68,6 +68,7 @@ const COPY_ETC = `copy_etc() {
  * Takes `take`, the files that services need with line breaks between them, and the last proved start of each
  * service, in seconds. The first baseline after such a start stays, because a later one may hold damage that shows
  * only at the next start. `drop` deletes all baselines.
+ * The timeout of BusyBox leaves a process behind for a moment, which must not inherit the lock.
  */
 export const TAKE_BASELINE = guestScript(
   'baseline-take',
@@ -76,6 +77,7 @@ export ${KEEPING_MARK}=1
 { renice -n 19 -p $$; ionice -c 3 -p $$; } >/dev/null
 has_room() { df -Pk . | awk 'NR == 2 && ($4 * 100 > $2 * ${KEEPS_FREE_PERCENT} || $4 > ${2 ** 22}) { found = 1 } END { exit !found }'; }
 take() (
+  exec 9<&-
   has_room && mkdir .half && cd .half && : >large && list_state >state && list_loaded >loaded && list_within_limits &&
     sort -S 16M -T . -o listed listed && gzip -1 <listed >files.gz && list_containers && copy_etc && { sync -f . || :; }
 )

@@ -118,6 +118,11 @@ test('with BusyBox, damage to a machine goes back and is undone', async () => {
   await putBackAndUndo('/etc', (script) => sh(`cd /etc; ${script}`))
 })
 
+test('with BusyBox, a second baseline does not find the first one locked', () => {
+  open('busybox')
+  take()
+})
+
 test('BusyBox lists what the GNU programs list, and no link can forge a row', () => {
   open('busybox')
   const list = (): string => {
