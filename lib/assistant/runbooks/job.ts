@@ -164,7 +164,9 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<Input> => 
         }
         await sleep(clock, LOOK_EVERY_MS, signal)
       }
-      return hasMerged(input) ? goOn() : 'The problem is resolved.'
+      if (hasMerged(input)) return goOn()
+      // Only the incident says that an outage is resolved, because it also waits for a look at the data.
+      return input.wanted ? 'The application is up again.' : 'The problem is resolved.'
     },
   }
 

@@ -134,7 +134,7 @@ test('the button beside a diff confirms that diff, and a relapse does not show i
   stage.scenarios.on('config-typo', '303')
   await until(() => outages().length > 0)
   assert.is(paths.incident(outages()[0].incident), page)
-  assert.not.match(await alice.read(page), /is back\.|The problem is resolved/)
+  assert.not.match(await alice.read(page), /is back\.|The application is up again/)
 })
 
 test('the button of an alert changes nothing, and leads to the step that is due now', async () => {
