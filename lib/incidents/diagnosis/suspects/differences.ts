@@ -9,6 +9,7 @@ import {
   HOST_NAME_FILE,
   type StateDifference,
 } from '../../../cluster/changes/baseline/types.ts'
+import { isFileOf } from '../../../cluster/changes/services/compare.ts'
 import { isCleared, type OpenChange, ROUNDING_MS, type SuspectInquiry } from './inquiry.ts'
 
 /** `log` has what the service has logged since it last worked. It is only searched, and never shown. */
@@ -52,9 +53,23 @@ const findHostName = (
     ? state?.find(({ kind, isNew }) => kind === 'host-name' && isNew)?.text
     : undefined
 
-/** 3: it is what the decisive line is about. 2: that line names it. 1: another new line does. */
+/** No user has the number of these files any more. The error then names each of them, but not the account. */
+const hasOrphanedFiles = ({ state = [], service, survey }: DifferenceInquiry): boolean => {
+  const lost = state.flatMap(({ kind, isNew, text }) =>
+    kind === 'user' && !isNew ? Number(text.split(' ')[1]) : [],
+  )
+  return (
+    lost.length > 0 &&
+    Object.entries(survey.files).some(
+      ([path, { uid }]) => lost.includes(uid) && isFileOf(service, path),
+    )
+  )
+}
+
+/** 4: it explains all that the error names. 3: it is what the decisive line is about. 2: that line names it. 1: another new line does. */
 const rateNaming = (one: FileDifference, inquiry: DifferenceInquiry): number => {
   const { flaw, error, log } = inquiry
+  if (one.path === ACCOUNT_FILES[0] && hasOrphanedFiles(inquiry)) return 4
   const hostName = findHostName(one, inquiry)
   const names = (text: string): boolean =>
     (text.match(/[\p{L}\w./@+-]{2,}[\p{L}\w]/gu) ?? []).some(

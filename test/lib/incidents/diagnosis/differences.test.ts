@@ -120,6 +120,16 @@ test('a recorded change stays unless it cannot go back, or is part of a moved fo
   assert.equal(listKinds(moved, true), ['difference'])
 })
 
+test('a lost account outranks the files that the error names, if the service has files of its number', () => {
+  const state = [{ kind: 'user', isNew: false, text: 'shop 100' }]
+  const rate = (uid) =>
+    join([differ('changed', '/etc/passwd')], {
+      state,
+      survey: { files: { '/var/lib/shop/db': { uid } } },
+    })
+  assert.equal([rate(100), rate(0)], [['difference /etc/passwd 4 own'], []])
+})
+
 test('data that an update has moved is not moved back', () => {
   const update = { kind: 'image', subject: 'shop', naming: 0, isOwn: true, at: NOW, earliest: NOW }
   const moved = differ('moved', '/var/lib/shop/v1', { movedTo: '/var/lib/shop/v2' })
