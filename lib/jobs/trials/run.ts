@@ -28,6 +28,8 @@ const REFUSALS = {
   'no-layers': 'Jarvis cannot open the files of the container {subject} for writing.',
   'no-download': 'The package {subject} could not be downloaded.',
   'rule-stays': 'Jarvis could not remove the rule.',
+  'rule-unclear':
+    'Jarvis cannot tell this routing rule from others, so it could not add the same one again. Remove it by hand.',
   'rule-gone': 'Jarvis could not add a rule again. The rules are listed in {subject}.',
   'too-many': '{subject} holds too many files to keep their owners and modes.',
   'no-file': '{subject} does not exist, or is no ordinary file.',

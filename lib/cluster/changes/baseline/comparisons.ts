@@ -77,9 +77,14 @@ export const isBlocking = ({ kind, isNew, text }: StateDifference): boolean =>
     : (kind === 'rule' || kind === 'route') &&
       /(?:^| )(?:blackhole|unreachable|prohibit)\b/.test(text))
 
+/** The ip of BusyBox prints a blocking rule in this way, and leaves out selectors such as its port. */
+const isAbridged = ({ kind, text }: StateDifference): boolean =>
+  kind === 'rule' && text.includes(' lookup unspec ')
+
 /** A trial can take this line out of the running state. It switches a new unit off. */
 export const isRemovable = (one: StateDifference): boolean =>
-  isBlocking(one) || (one.kind === 'unit' && one.isNew && !isOfProxmox(one.text))
+  (isBlocking(one) && !isAbridged(one)) ||
+  (one.kind === 'unit' && one.isNew && !isOfProxmox(one.text))
 
 /** Returns the last start that each of these services has proved, in seconds by the clock of their machine. */
 export const listProvedStarts = ({

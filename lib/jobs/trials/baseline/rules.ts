@@ -26,11 +26,23 @@ find_lines() {
     done
 }`
 
+/**
+ * `is_exact FILE` fails unless the words of each routing rule in it mean that rule alone. Only the ip of iproute2 prints
+ * all selectors, and the kernel deletes the first rule of a priority that has the given ones, even if it has more.
+ */
+const IS_EXACT = `is_exact() {
+  for place in $(awk '$1 == "rule" { print $3 }' "$1"); do
+    ip -V | grep -q iproute2 &&
+      [ "$(ip -4 rule show | grep -cE "^$place:.* (blackhole|unreachable|prohibit)")" = "$(grep -c "^rule pref $place " "$1")" ] || return
+  done
+}`
+
 /** Takes `keep`, `remove` or `return`, the folder of the job, and the lines. A line that is as it should be is left alone. */
 const CHANGE_RULES = guestScript(
   'baseline-rules',
   String.raw`${PRELUDE}
 ${FIND_LINES}
+${IS_EXACT}
 verb=$1 folder=$2; shift 2
 wanted=$(printf '%s\n' "$@")
 apply() {
@@ -45,7 +57,8 @@ apply() {
 without_place() { sed -E 's/^(firewall [^ ]*) [0-9]+/\1/'; }
 case $verb in
   keep) umask 077; mkdir -p "$folder" && find_lines >"$folder/rules" || refuse no-room "$folder"
-    [ "$(wc -l <"$folder/rules")" -ge $# ] || refuse changed 'The network' ;;
+    [ "$(wc -l <"$folder/rules")" -ge $# ] || refuse changed 'The network'
+    is_exact "$folder/rules" || { rm "$folder/rules"; refuse rule-unclear; } ;;
   remove) find_lines | while read -r kind words; do apply del "$kind" "$words"; done
     [ -z "$(find_lines)" ] || refuse rule-stays ;;
   return) present=$(find_lines | without_place)

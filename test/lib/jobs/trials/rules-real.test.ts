@@ -1,58 +1,100 @@
 /** Removes blocking rules and puts them back, with the real ip and iptables in a network namespace. */
-import { execFileSync, spawn, spawnSync } from 'node:child_process'
+import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
-import { isBlocking } from '../../../../lib/cluster/changes/baseline/comparisons.ts'
+import { isBlocking, isRemovable } from '../../../../lib/cluster/changes/baseline/comparisons.ts'
 import { LISTING } from '../../../../lib/cluster/changes/baseline/listing.ts'
 import { rulesKind } from '../../../../lib/jobs/trials/baseline/rules.ts'
 import { missing, suiteNeeding } from '../../../support/requirements.ts'
 
-const test = suiteNeeding('blocking rules', process.getuid?.() === 0 ? missing('iptables') : 'root')
+const test = suiteNeeding(
+  'blocking rules',
+  process.getuid?.() === 0 ? (missing('iptables') ?? missing('busybox')) : 'root',
+)
+
+let holder: ChildProcess
+let folder: string
+let run: object
+let hasBusyBox: boolean
+const enter = (): string[] => ['-t', `${holder.pid}`, '-n', 'sh']
+const sh = (script: string): string =>
+  execFileSync('nsenter', [...enter(), '-ec', script], { encoding: 'utf8' })
+const chooseIp = (): string => (hasBusyBox ? 'ip() { busybox ip "$@"; }\n' : '')
+const exec = async (_, [, flag, script, ...words]) =>
+  spawnSync('nsenter', [...enter(), flag, chooseIp() + script, ...words], { encoding: 'utf8' })
+const describe = (): string => sh('iptables-save | grep ^-A || :; ip rule; ip route')
+const listState = (): string[] => sh(`set +e\n${chooseIp()}${LISTING}\nlist_state`).split('\n')
+const toDifference = (line: string) => ({
+  kind: line.split(' ')[0],
+  text: line.replace(/^\S+ /, ''),
+  isNew: true,
+})
+const listRule = (work: Promise<unknown>) =>
+  work.then(
+    () => 'none',
+    ({ details }) => details.rule,
+  )
+
+test.before.each(async () => {
+  holder = spawn('unshare', ['-n', 'sh', '-c', 'echo; exec cat'])
+  await once(holder.stdout, 'data')
+  folder = mkdtempSync(join(tmpdir(), 'rules-'))
+  run = { site: { ssh: { exec }, changes: {} }, guest: { ref: { kind: 'node' } }, folder }
+  hasBusyBox = false
+})
+test.after.each(() => {
+  holder.kill()
+  rmSync(folder, { recursive: true })
+})
 
 test('only the named rules go, and they return to their places, each also twice', async () => {
-  const holder = spawn('unshare', ['-n', 'sh', '-c', 'echo; exec cat'])
-  await once(holder.stdout, 'data')
-  const enter = ['-t', `${holder.pid}`, '-n', 'sh']
-  const sh = (script: string): string =>
-    execFileSync('nsenter', [...enter, '-ec', script], { encoding: 'utf8' })
-  const exec = async (_, [, ...words]) =>
-    spawnSync('nsenter', [...enter, ...words], { encoding: 'utf8' })
-  const folder = mkdtempSync(join(tmpdir(), 'rules-'))
-  const run = { site: { ssh: { exec }, changes: {} }, guest: { ref: { kind: 'node' } }, folder }
-  const describe = (): string => sh('iptables-save | grep ^-A; ip rule; ip route')
-  const listState = (): string[] => sh(`set +e\n${LISTING}\nlist_state`).split('\n')
-  try {
-    sh('iptables -A INPUT -p tcp --dport 22 -j ACCEPT; iptables -A INPUT -p tcp --dport 25 -j DROP')
-    const [sound, known] = [describe(), listState()]
-    sh(`iptables -I INPUT 2 -p tcp --dport 80 -m comment --comment 'it is "$(shut)"' -j REJECT; iptables -I FORWARD -j DROP
-      ip rule add sport 80 prohibit; ip route add blackhole 10.88.0.0/17`)
-    const damaged = describe()
-    const lines = listState().filter((line) => !known.includes(line))
-    const toDifference = (line: string) => ({
-      kind: line.split(' ')[0],
-      text: line.replace(/^\S+ /, ''),
-      isNew: true,
-    })
-    assert.is(lines.map(toDifference).filter(isBlocking).length, 4)
-    assert.not.match(lines.join(), 'shut')
-    await rulesKind.keep(run, lines)
-    for (const _ of [1, 2]) await rulesKind.change(run, lines)
-    assert.is(describe(), sound)
-    assert.is(
-      await rulesKind
-        .keep({ ...run, folder: `${folder}/other` }, lines)
-        .catch(({ details }) => details.rule),
-      'changed',
-    )
-    for (const _ of [1, 2]) await rulesKind.undo(run, lines)
-    assert.is(describe(), damaged)
-  } finally {
-    holder.kill()
-    rmSync(folder, { recursive: true })
-  }
+  sh('iptables -A INPUT -p tcp --dport 22 -j ACCEPT; iptables -A INPUT -p tcp --dport 25 -j DROP')
+  const [sound, known] = [describe(), listState()]
+  sh(`iptables -I INPUT 2 -p tcp --dport 80 -m comment --comment 'it is "$(shut)"' -j REJECT; iptables -I FORWARD -j DROP
+    ip rule add sport 80 prohibit; ip route add blackhole 10.88.0.0/17`)
+  const damaged = describe()
+  const lines = listState().filter((line) => !known.includes(line))
+  assert.is(lines.map(toDifference).filter(isBlocking).length, 4)
+  assert.not.match(lines.join(), 'shut')
+  await rulesKind.keep(run, lines)
+  for (const _ of [1, 2]) await rulesKind.change(run, lines)
+  assert.is(describe(), sound)
+  assert.is(
+    await rulesKind
+      .keep({ ...run, folder: `${folder}/other` }, lines)
+      .catch(({ details }) => details.rule),
+    'changed',
+  )
+  for (const _ of [1, 2]) await rulesKind.undo(run, lines)
+  assert.is(describe(), damaged)
+})
+
+test('a rule that BusyBox prints without its port is not offered, and never returns wider', async () => {
+  const sound = describe()
+  hasBusyBox = true
+  sh('ip rule add dport 80 prohibit')
+  const lines = listState().filter((line) => line.includes('prohibit'))
+  assert.equal(lines, ['rule from all lookup unspec prohibit'])
+  const rule = await listRule(rulesKind.keep(run, lines))
+  // The owner installs iproute2, and removes the rule with it.
+  hasBusyBox = false
+  sh('ip rule del dport 80 prohibit')
+  await listRule(rulesKind.undo(run, lines))
+  assert.is(describe(), sound)
+  assert.is(rule, 'rule-unclear')
+  assert.not(isRemovable(toDifference(lines[0])))
+})
+
+test('a narrower rule with the same priority does not go in place of the named one', async () => {
+  sh('ip rule add pref 5 dport 25 prohibit; ip rule add pref 5 prohibit')
+  const [damaged, lines] = [describe(), ['rule from all prohibit']]
+  const rule = await listRule(rulesKind.keep(run, lines).then(() => rulesKind.change(run, lines)))
+  await listRule(rulesKind.undo(run, lines))
+  assert.is(describe(), damaged)
+  assert.is(rule, 'rule-unclear')
 })
 
 test.run()
