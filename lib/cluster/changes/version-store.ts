@@ -16,7 +16,7 @@ export type VersionInspection = {
   /** The last job whose Undo has found its newer image to be gone everywhere. */
   jobWithoutImage?: number | undefined
   /** When Jarvis last tried to take a baseline (ms), and whether the machine had one afterwards. */
-  baseline?: { at: number; exists: boolean } | undefined
+  baseline?: { at: number; exists: boolean; hasKeys?: boolean | undefined } | undefined
 }
 
 /** A `machine` is a key without its site. */

@@ -1,7 +1,7 @@
 /** The script that takes the baseline of a machine, and deletes the baselines that no service needs any more. */
 import { LIST_LAYERS } from '../../cluster/changes/baseline/containers.ts'
 import { LISTING, MOST_ENTRIES } from '../../cluster/changes/baseline/listing.ts'
-import { BASELINES_IN } from '../../cluster/changes/baseline/types.ts'
+import { BASELINES_IN, KEYS_FILE } from '../../cluster/changes/baseline/types.ts'
 import { KEEPING_MARK } from '../../cluster/inside/activity.ts'
 import { guestScript } from '../../cluster/machine.ts'
 import { KEEPS_FREE_PERCENT } from './room.ts'
@@ -12,6 +12,8 @@ const MOST_LARGE_FOLDERS = 4
 export const TAKES_S = (MOST_LARGE_FOLDERS + 2) * LISTS_S + LISTS_CONTAINERS_S
 const MOST_BASELINES = 6
 const MOST_COPIED_KIB = 20_000
+/** In place of the needed files, this word forbids all copies of keys. */
+export const NO_KEYS = 'no-keys'
 
 /** Prints the deepest folder that holds more than half of the entries outside /usr. */
 const FIND_LARGE = String.raw`!/^\/usr\// { all++; for (path = $1; sub(/\/[^\/]*$/, "", path) && path != ""; ) count[path]++ }
@@ -50,24 +52,30 @@ const LIST_CONTAINERS = `list_containers() {
 
 /**
  * Of the files that not every user may read, only the keys among `$needed` are copied. Each counts as 4 KiB.
- * The tar of BusyBox may not read names from a file, and GNU tar would unquote a backslash.
+ * All keys get an archive of their own, so that they can go without the rest. The tar of BusyBox may not read names from a file, and GNU tar would unquote a backslash.
  */
-const COPY_ETC = `copy_etc() {
+const COPY_ETC = `pack() (
+  IFS='
+'
+  names=$(cat)
+  [ -z "$names" ] || tar -C / -czf "$PWD/$1" $names || [ $? -eq 1 ]
+)
+copy_etc() {
   {
     gzip -dc files.gz | needed=$needed awk -F "$tab" 'BEGIN { split(ENVIRON["needed"], paths, "\\n"); for (i in paths) wanted[paths[i]] }
       $1 in wanted && $2 == "f" && $5 < ${2 ** 18} { print $1 }' | each grep -l 'PRIVATE KEY' | sed 's/^/8 /'
     find /etc -xdev ! -perm -004 -prune -o -name '*[[:cntrl:]]*' -prune -o -type f -size -256k -exec stat -c '%b %n' {} +
   } | sed 's, /, ,' | awk '!seen[substr($0, length($1) + 1)]++' |
-    awk '(sum += $1 / 2) < ${MOST_COPIED_KIB}' | cut -d ' ' -f 2- | grep -v '[\\]' | head -n ${MOST_COPIED_KIB / 4} |
-    (IFS='
-'; names=$(cat); tar -C / -czf "$PWD/etc.tar.gz" $names)
-  [ $? -le 1 ]
+    awk '(sum += $1 / 2) < ${MOST_COPIED_KIB}' | cut -d ' ' -f 2- | grep -v '[\\]' | head -n ${MOST_COPIED_KIB / 4} | sort >names
+  (cd / && each grep -l 'PRIVATE KEY') <names >keys
+  comm -23 names keys | pack etc.tar.gz && { [ "$needed" = ${NO_KEYS} ] || pack ${KEYS_FILE} <keys; } && rm names keys
 }`
 
 /**
  * Takes `take`, the files that services need with line breaks between them, and the last proved start of each
  * service, in seconds. The first baseline after such a start stays, because a later one may hold damage that shows
- * only at the next start. `drop` deletes all baselines.
+ * only at the next start. `drop` deletes all baselines, and `drop-keys` takes none. Forbidden keys go first, because
+ * that needs neither room nor a listing.
  * The timeout of BusyBox leaves a process behind for a moment, which must not inherit the lock.
  */
 export const TAKE_BASELINE = guestScript(
@@ -82,7 +90,10 @@ take() (
     sort -S 16M -T . -o listed listed && gzip -1 <listed >files.gz && list_containers && copy_etc && { sync -f . || :; }
 )
 if [ "$1" = drop ]; then rm -rf ${BASELINES_IN}; echo end; exit; fi
-needed=$2; shift 2
+verb=$1 needed=$2; shift 2
+find_keys() { find ${BASELINES_IN}/ -name ${KEYS_FILE} "$@"; }
+[ "$needed" != ${NO_KEYS} ] || find_keys -exec rm -f {} +
+[ "$verb" = take ] || { echo end; exit; }
 can_list && mkdir -p ${BASELINES_IN} && cd -P ${BASELINES_IN} && exec 9<. && flock -n 9 || { echo end; exit; }
 rm -rf .half
 now=$(date +%s)
@@ -91,6 +102,7 @@ if take && list_baselines | awk -v now="$now" '$1 >= now' | xargs -r rm -rf && m
   list_baselines | grep -vxF -e "$now" -e "$kept" | xargs -r rm -rf
 fi
 rm -rf .half
+[ -z "$(find_keys)" ] || echo keys
 [ -z "$(list_baselines)" ] || echo exists
 echo end`,
 )

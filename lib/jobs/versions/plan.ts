@@ -14,7 +14,7 @@ export type KeepingPlan = {
   drop: WorkingVersion[]
   /** The programs that going back has set aside go now, and not after a week. */
   dropsSetAside: boolean
-  baseline?: 'take' | 'drop' | undefined
+  baseline?: 'take' | 'drop' | 'drop-keys' | undefined
 }
 
 export type VersionSituation = {
@@ -23,6 +23,8 @@ export type VersionSituation = {
   inside: Inside
   /** Only the owner's no deletes all copies, and a lost answer does not. */
   hasConsent: boolean | undefined
+  /** Without the consent to copies of files, a baseline may hold no private key. */
+  keepsCopies: boolean
   /** The bytes that the fullest pool of the guest lacks. */
   poolLack: number
   /** In ms. A rollback or restore, which may take copies away, ends with a boot. */
@@ -116,9 +118,10 @@ const BASELINE_REST_MS = minutes(15)
 
 /** A start that has proved itself has proved the files with it. During a failure, only an old baseline is renewed. */
 const planBaseline = (situation: VersionSituation): KeepingPlan['baseline'] => {
-  const { inspection, inside, hasConsent, provedAt, now } = situation
-  const { at = 0, exists } = inspection?.baseline ?? {}
+  const { inspection, inside, hasConsent, keepsCopies, provedAt, now } = situation
+  const { at = 0, exists, hasKeys } = inspection?.baseline ?? {}
   if (hasConsent === false && exists) return 'drop'
+  if (hasKeys && !keepsCopies) return 'drop-keys'
   // The system disk of Home Assistant OS is an image that nobody can write.
   if (inside.supervisor) return undefined
   if (!hasConsent || provedAt === undefined || inside.silentShares?.length) return undefined

@@ -11,7 +11,7 @@ import type { StorageState } from '../../cluster/state/types.ts'
 import type { JobSite, Step } from '../steps/types.ts'
 import { KEEP_ADD_ONS } from './add-on/script.ts'
 import { hasAddOns } from './add-on/versions.ts'
-import { TAKE_BASELINE, TAKES_S } from './baseline-script.ts'
+import { NO_KEYS, TAKE_BASELINE, TAKES_S } from './baseline-script.ts'
 import { KEEPERS } from './keepers.ts'
 import { type KeepingPlan, pickForRoom } from './plan.ts'
 import { findDisk, LEAST_FOR_UPDATE, measurePoolRoom, UPDATE_PERCENT } from './room.ts'
@@ -65,14 +65,14 @@ const listArguments = (site: JobSite, guest: Machine, plan: KeepingPlan): string
 const renewBaseline = async (
   site: JobSite,
   guest: Machine,
-  verb: 'take' | 'drop',
+  verb: NonNullable<KeepingPlan['baseline']>,
   signal: AbortSignal,
 ): Promise<void> => {
   const [{ versions, surveyOf }, key, at] = [site.changes, machineKey(guest), site.clock.now()]
   const { services = [], lagMs, files = {} } = surveyOf(key) ?? {}
   const { copies } = site.changes
   // No copy of a key leaves its machine, so only the baseline can bring a deleted one back.
-  const needed = Object.entries(copies.isOn() ? files : {})
+  const needed = Object.entries(files)
     .filter(([, { type, id }]) => type === 'file' && !(id && copies.has(id)))
     .map(([path]) => path)
     .filter((path) => path.startsWith('/etc/'))
@@ -82,12 +82,20 @@ const renewBaseline = async (
     ({ node, uptime }) => (node === guest.node && uptime ? Math.floor(at / 1000 - uptime) : []),
   )
   const starts = [...listProvedStarts({ services, lagMs }), ...ofGuests]
-  const args = [verb, needed.join('\n'), ...starts.map(String)]
+  const args = [verb, copies.isOn() ? needed.join('\n') : NO_KEYS, ...starts.map(String)]
   const call = { script: TAKE_BASELINE, args, signal, timeoutMs: seconds(TAKES_S) }
   const { stdout } = await runOn(site.ssh, guest, call)
   const known = versions.inspectionOf(key)!
-  const exists = hasEnded(stdout) ? /^exists$/m.test(stdout) : known.baseline?.exists === true
-  versions.saveInspection(key, { ...known, baseline: { at: verb === 'take' ? at : 0, exists } })
+  const former = { at: 0, exists: false, ...known.baseline }
+  const found = hasEnded(stdout)
+    ? { exists: /^exists$/m.test(stdout), hasKeys: /^keys$/m.test(stdout) }
+    : former
+  // Keys that a read-only disk has kept go with the next baseline, so their deletion is not repeated at once.
+  const baseline =
+    verb === 'drop-keys'
+      ? { ...former, hasKeys: found.hasKeys }
+      : { ...found, at: verb === 'take' ? at : 0 }
+  versions.saveInspection(key, { ...known, baseline })
 }
 
 /** Returns whether the run has come to its end. Throws if the guest does not answer. */

@@ -44,6 +44,7 @@ export const findDuePlan = (
     inspection: site.changes.versions.inspectionOf(key),
     inside,
     hasConsent: versionConsent.read(),
+    keepsCopies: site.changes.copies.isOn(),
     poolLack: measurePoolLack(listPools(site, guest)),
     bootedAt: clock.now() - seconds(guest.uptime ?? Infinity),
     provedAt: proofs.length > 0 && !isLeftAlone ? Math.max(...proofs) : undefined,
@@ -72,6 +73,12 @@ const warnOfOutage = (site: JobSite, key: string, drop: KeepingPlan['drop']): st
   return [
     `An application is down or has not worked since its update, and this deletes its way back to ${someOf(names)}.`,
   ]
+}
+
+const BASELINE_WORK: Record<NonNullable<KeepingPlan['baseline']>, string> = {
+  take: 'take the baseline',
+  drop: 'drop the baseline',
+  'drop-keys': 'delete the copies of private keys',
 }
 
 const prepareRun = (
@@ -122,7 +129,7 @@ const prepareRun = (
       before: describe(),
       calls: [
         `copy ${count(keep.length, 'version')} to ${place}, and delete ${drop.length} there`,
-        ...(plan?.baseline ? [`${plan.baseline} the baseline in ${BASELINES_IN}`] : []),
+        ...(plan?.baseline ? [`${BASELINE_WORK[plan.baseline]} in ${BASELINES_IN}`] : []),
       ],
       expected: 'The installed programs and their data stay as they are.',
       goes: plan && describeLoss(plan),

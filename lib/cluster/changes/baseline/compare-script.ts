@@ -4,7 +4,7 @@ import { CODE, OWN_SETTINGS, TREE } from '../programs/listing.ts'
 import { KEPT_IN } from '../types.ts'
 import { CONTAINERS_IN, IMAGES_IN } from './containers.ts'
 import { LISTING, MOST_ENTRIES } from './listing.ts'
-import { ACCOUNT_FILES, BASELINES_IN } from './types.ts'
+import { ACCOUNT_FILES, BASELINES_IN, KEYS_FILE } from './types.ts'
 
 /** The first alert of an outage waits for the comparison. */
 const LISTS_S = 20
@@ -251,7 +251,7 @@ compare() {
   sed -n 's,^mount \(/.\),\1,p' state "$first/state" "$newest/state" | grep -vx /run | cat - large >skipped
   awk -F "$tab" '$2 == "d" && n++ < 5000 { print $1 }' fresh | each stat -c "%W$tab%n" >births
   find_groups || return
-  for one in "$newest" "$first"; do tar -xzf "$one/etc.tar.gz" -C copy; done
+  for one in "$newest" "$first"; do tar -xzf "$one/etc.tar.gz" -C copy; tar -xzf "$one/${KEYS_FILE}" -C copy; done
   find copy -type f -exec stat -c "%n$tab%s$tab%Y" {} + | cut -c 5- >copies
   sources=$(find ${KEPT_IN}/versions -maxdepth 2 -name manifest
     find /var/lib/dpkg -maxdepth 1 -name diversions; find /var/lib/dpkg/info -name '*.list' -o -name '*.md5sums')

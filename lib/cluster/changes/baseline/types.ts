@@ -2,6 +2,8 @@
 import { KEPT_IN } from '../types.ts'
 
 export const BASELINES_IN = `${KEPT_IN}/baselines`
+/** This archive of a baseline holds its private keys. */
+export const KEYS_FILE = 'keys.tar.gz'
 
 /** Of these files, only the lines of the system's lost accounts go back. */
 export const ACCOUNT_FILES = ['/etc/passwd', '/etc/group']

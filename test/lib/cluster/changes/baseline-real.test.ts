@@ -28,7 +28,7 @@ const listGroups = (since = 0): string[] =>
     .sort()
 /** The name of a baseline is its time, so this lets it be older than what a test does next. */
 const take = (age: number, ...starts: string[]): void => {
-  assert.is(sh(TAKE_BASELINE, 'take', needed, ...starts), 'exists\nend\n')
+  assert.match(sh(TAKE_BASELINE, 'take', needed, ...starts), /^(?:keys\n)?exists\nend\n$/)
   sh(`cd ${BASELINES_IN}; name=$(ls | sort -n | tail -n 1); mv "$name" $((name - ${age}))`)
 }
 const describeDisk = (): string =>
@@ -179,7 +179,7 @@ test('a key that a service needs returns with its link, unless it has been renew
   needed = '/etc/private/key\n/etc/secret\n/etc/gone'
   take(50)
   assert.is(sh(`find ${BASELINES_IN} -perm /077`), '')
-  assert.is(sh(`gzip -dc ${BASELINES_IN}/*/etc.tar.gz | grep -ac 'key Quince7Jam'`), '0\n')
+  assert.is(sh(`gzip -dc ${BASELINES_IN}/*/*.tar.gz | grep -ac 'key Quince7Jam'`), '0\n')
   const sound = describeDisk()
   sh('sed -i 3,4d /etc/private/key')
   assert.equal(listGroups(), [])

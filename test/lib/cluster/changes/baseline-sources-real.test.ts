@@ -8,6 +8,7 @@ import { PACK_FORMER } from '../../../../lib/jobs/trials/baseline/scripts.ts'
 import { createUndoKind } from '../../../../lib/jobs/trials/undo.ts'
 import { locateFetched } from '../../../../lib/jobs/trials/versions/program-backup.ts'
 import { TAKE_BASELINE } from '../../../../lib/jobs/versions/baseline-script.ts'
+import { runKeeping } from '../../../../lib/jobs/versions/run.ts'
 import { openBaselineRoot } from '../../../support/baseline-root.ts'
 import { missing, suiteNeeding } from '../../../support/requirements.ts'
 
@@ -122,6 +123,51 @@ test('with BusyBox, a second baseline does not find the first one locked', () =>
   open('busybox')
   take()
 })
+
+const KEYS = `umask 022; echo 'PRIVATE KEY' | tee /etc/open.key >/etc/own.key; chmod 600 /etc/own.key`
+const countKeys = (): number =>
+  Number(sh(`gzip -dc /var/backups/*/*/*/*.tar.gz | grep -ac 'PRIVATE KEY'`))
+
+for (const [programs, verb] of [
+  ['gnu', 'take'],
+  ['busybox', 'drop-keys'],
+] as const)
+  test(`with ${programs}, "${verb}" deletes all keys once copies are off, and nothing else`, async () => {
+    open(programs)
+    let inspection = {}
+    const renew = (baseline: string, isOn: boolean) => {
+      const changes = {
+        surveyOf: () => ({ files: { '/etc/own.key': { type: 'file' } } }),
+        copies: { isOn: () => isOn },
+        versions: {
+          requestInspection: () => {},
+          inspectionOf: () => inspection,
+          saveInspection: (_, next) => (inspection = next),
+          of: () => assert.unreachable('the baseline is done'),
+        },
+      }
+      const clock = { now: Date.now, monotonic: Date.now }
+      const site = { ...run.site, clock, changes, cluster: { snapshot: () => ({ guests: [] }) } }
+      return runKeeping(site, run.guest.ref, { baseline }, {}).catch(({ message }) =>
+        assert.is(message, 'the baseline is done'),
+      )
+    }
+    sh(`${KEYS}; rm -r /var/backups/jarvis-kept`)
+    await renew('take', true)
+    assert.is(countKeys(), 2)
+    const before = inspection.baseline
+    // No new baseline can replace the one with the keys.
+    sh('rm -f /applets/df; echo >/applets/df; chmod 755 /applets/df')
+    await renew(verb, false)
+    assert.is(countKeys(), 0)
+    assert.equal([before.hasKeys, inspection.baseline.hasKeys], [true, false])
+    assert.ok(inspection.baseline.exists && inspection.baseline.at >= before.at)
+    sh('rm /etc/app/wiki /etc/own.key')
+    assert.equal(await listGroups(), ['deleted /etc/app/wiki', 'deleted /etc/own.key lacking'])
+    sh('rm /applets/df')
+    await renew('take', false)
+    assert.is(countKeys(), 0)
+  })
 
 test('BusyBox lists what the GNU programs list, and no link can forge a row', () => {
   open('busybox')

@@ -116,6 +116,12 @@ test('a baseline follows a proved start or a day, needs the consent, and goes wi
     [undefined, false].map((hasConsent) => decide(days(2), { hasConsent })),
     [undefined, 'drop'],
   )
+  const baseline = { at: NOW, exists: true, hasKeys: true }
+  const withKeys = { inspection: { at: NOW, setAsideBytes: 0, baseline }, provedAt: undefined }
+  assert.equal(
+    [true, false].map((keepsCopies) => decide(0, { ...withKeys, keepsCopies })),
+    [undefined, 'drop-keys'],
+  )
 })
 
 test('a version that is back keeps its copy, and an id cannot name another folder', () => {
