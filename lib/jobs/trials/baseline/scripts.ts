@@ -50,6 +50,7 @@ const BUILD = `build() {
 /**
  * Takes the folder of the job, the time for `compare`, and `HOW:PATH` for each group. Files from a backup lie in that folder already.
  * It prints the comparison, and leaves new/ and files/ as `KEEP_FILES` does, the list of `KEEP_PERMISSIONS`, and the list `moves`.
+ * An Undo sets no bit setuid on a file that had another owner, who may have rewritten it.
  */
 export const KEEP_DIFFERENCES = guestScript(
   'baseline-keep',
@@ -68,7 +69,7 @@ done
 [ ! -s "$folder/unpacked/.failed" ] || give_up no-download "$(head -n 1 "$folder/unpacked/.failed")"
 failed=$(build) || { [ ! -d "$fetched" ] || give_up not-in-backup "$failed"; give_up no-source "$failed"; }
 rm -rf "$folder/unpacked" "$fetched"
-awk -F "$tab" '$1 == "closed" { print $10, $9, $6, $5, $3 }' chosen >"$folder/permissions" &&
+awk -F "$tab" '$1 == "closed" { if ($4 == "f" && $6 != $10 && length($9) > 3) $9 = substr($9, 2); print $10, $9, $6, $5, $3 }' chosen >"$folder/permissions" &&
   awk -F "$tab" '$1 == "moved" && !seen[$2]++ { print $12 FS $2 }' chosen >"$folder/moves" || give_up no-room "$folder"
 for group; do
   path=\${group#changed:}

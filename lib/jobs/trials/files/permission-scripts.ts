@@ -10,6 +10,7 @@ const MOST_ENTRIES = 200_000
  * `PATH|UID|GID|MODE|UID|GID|MODE` for each recorded path, now and formerly. An entry that is not recorded follows
  * the nearest folder that is, in what it shares with that folder, if its inode has changed within those minutes.
  * The script writes the list `permissions`, whose lines are `OWNER MODE NEW_OWNER NEW_MODE PATH`.
+ * A file loses its bit setuid in both directions once another user can write it, because he would gain the rights of its owner.
  */
 export const KEEP_PERMISSIONS = guestScript(
   'revert-keep-permissions',
@@ -39,6 +40,10 @@ newline='
     mode = was = $2 ~ /^l/ ? "-" : $5
     if (was == rule[4] && was != rule[7]) mode = $1 == "known" || $2 ~ /^d/ ? rule[7] : plain(rule[7])
     if (owner == $3 ":" $4 && mode == was) next
+    if ($2 ~ /^-/ && length(was) > 3 && (owner != $3 ":" $4 || mode ~ /[2367].?$/)) {
+      if ($1 == "found" && mode == was) mode = substr(mode, 2)
+      was = substr(was, 2)
+    }
     if (++n > ${MOST_ENTRIES}) exit 9
     print $3 ":" $4, was, owner, mode, path
   }' "$folder/rules" - >"$folder/permissions"

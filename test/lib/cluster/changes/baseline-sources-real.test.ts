@@ -226,6 +226,17 @@ test('nothing is written to a container that runs on, would be deleted, or has b
   assert.is(inWiki('ls app/wiki'), '')
 })
 
+test('an Undo gives no bit setuid to a file that another user has owned meanwhile', async () => {
+  open('gnu')
+  const path = 'app/pages/a b'
+  inWiki(`chown 0 '${path}'; chmod 4755 '${path}'`)
+  const { part } = await plan(`${WIKI}/${path}`)
+  await baselineKind.keep(run, part)
+  await baselineKind.change(run, part)
+  await undo(part)
+  assert.is(inWiki(`stat -c '%u %a' '${path}'`), '0 755\n')
+})
+
 test('a folder has not moved out of its container', async () => {
   open('gnu')
   inWiki('mv app/pages /opt')

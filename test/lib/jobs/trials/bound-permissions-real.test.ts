@@ -114,6 +114,18 @@ test('a link in that folder leads no script of the node out of it', async (t) =>
   assert.not.match(t.sh('cat /proc/mounts'), t.bind.source)
 })
 
+test('a program that the container could rewrite gets no bit setuid, also not by an Undo', async (t) => {
+  t.sh('chown -R 100033:100033 usb/media')
+  const planned = await t.plan(
+    'chown -R 0:0 usb/media; chmod 770 usb/media; chmod 4755 usb/media/films/a',
+  )
+  const describe = () => t.sh('stat -c "%u %a" usb/media/films/a')
+  await t.revert(planned)
+  const reverted = describe()
+  await permissionsKind.undo(t.run, planned.part)
+  assert.equal([reverted, describe()], ['100033 755', '0 755'])
+})
+
 test('nothing is planned without the ids of the container', async (t) => {
   const planning = t.plan('chmod 770 usb/media; rm lxc/102/config')
   assert.is(await planning.catch(({ details }) => details.rule), 'no-file')
