@@ -6,6 +6,8 @@ import { isMerged } from '../../lib/base/sentences/facts.ts'
 import { keyIn } from '../../lib/base/sites.ts'
 import type { JudgedApplication } from '../../lib/cluster/applications/types.ts'
 import { findRepaired } from '../../lib/incidents/application-mutes.ts'
+import { detailOf } from '../../lib/incidents/problems/problems.ts'
+import { isAboutData } from '../../lib/incidents/recovered-data.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { findOrigin } from '../../lib/jobs/trials/origin.ts'
 import { SHOWN_DAYS } from '../../views/applications/availability.ts'
@@ -19,6 +21,10 @@ export const isIncidentOf = (application: JudgedApplication, incident: Incident)
   if (checks.some((name) => object === keyOf('check', name) || outage?.checks.includes(name)))
     return true
   if (!machine || object !== keyIn(site, machine)) return false
+  if (isAboutData(incident)) {
+    const service = detailOf({ ...incident, id: incident.problem })
+    return application.services.some(({ name }) => name === service)
+  }
   return findRepaired([application], { ...incident, id: incident.problem }) !== undefined
 }
 

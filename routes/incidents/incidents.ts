@@ -217,7 +217,8 @@ export const changed = (c: Ctx, app: AppContext, given: string) => {
 export const dismiss = route(
   {
     ...change('dismiss'),
-    summary: 'Acknowledges the incident, which ends its reminders. Its repairs go on.',
+    summary:
+      'Acknowledges the incident, which ends its reminders. Its repairs go on. A doubt about data ends with that.',
   },
   ({ c, params, done }, app) => {
     const incident = find(app, params.id)

@@ -2,6 +2,7 @@
 
 import type { Requester } from '../../lib/base/requester.ts'
 import { isOptional } from '../../lib/incidents/acknowledged.ts'
+import { isAboutData } from '../../lib/incidents/recovered-data.ts'
 import { quoteError, readServiceError } from '../../lib/incidents/service-log.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { covers } from '../../lib/safety/accounts/auth.ts'
@@ -41,6 +42,6 @@ export const readLead = (
     approval: awaitedApproval(reader, app, id),
     leaveAlone: readLeaveAlone(app, reader, { incident }),
     isLeftAlone: app.incidents.isOnHold({ ...incident, id: incident.problem }),
-    isOptional: isOptional(incident),
+    isDismissable: isOptional(incident) || incident.kind === 'job.failed' || isAboutData(incident),
   }
 }

@@ -33,8 +33,8 @@ export type IncidentLead = {
   approval?: AwaitedApproval | undefined
   leaveAlone: LeaveAlone
   isLeftAlone: boolean
-  /** It is advice, or news of a past event. */
-  isOptional: boolean
+  /** It does not end by itself, like advice, a failed job or a doubt about data. */
+  isDismissable: boolean
 }
 
 type Told = Parameters<typeof describeProblem>[0] & Pick<Incident, 'outage'>
@@ -94,11 +94,11 @@ export const drawMainButton = (m: IncidentLead, isBesideDifference: boolean): Ht
   return html`${main}${beside}`
 }
 
-/** Advice and a failed job do not end by themselves, so they are dismissed rather than left alone. */
+/** What does not end by itself is dismissed rather than left alone. */
 export const drawRefusal = (m: IncidentLead): Html | '' => {
-  const { id, kind, state } = m.incident
+  const { id, state } = m.incident
   if (!m.mayAct || m.isLeftAlone || isClearing(m.incident)) return ''
-  if (!m.isOptional && kind !== 'job.failed') return leaveAlone(m.leaveAlone)
+  if (!m.isDismissable) return leaveAlone(m.leaveAlone)
   return state === 'dismissed'
     ? ''
     : html`<form method="post" action="${paths.incidentAction(id, 'dismiss')}">${button({ text: 'Dismiss' })}</form>`

@@ -3,6 +3,7 @@
 import * as assert from 'uvu/assert'
 import { restartUnit } from '../../../lab/world/insides.ts'
 import { minutes } from '../../../lib/base/clock.ts'
+import { paths } from '../../../lib/base/urls.ts'
 import { person } from '../../support/actions.ts'
 import { openAway } from '../../support/away-stage.ts'
 import { approveIn } from '../../support/people-on-stage.ts'
@@ -50,13 +51,16 @@ const openRecorded = async () => {
 }
 
 test('its return by itself resolves nothing, until the owner has looked', async () => {
-  const { stage, until, makeFolder, fail, start, findDoubt, listResolved, resolvesNothing } =
+  const { alice, until, makeFolder, fail, start, findDoubt, listResolved, resolvesNothing } =
     await openRecorded()
   await fail()
   makeFolder()
   start()
   const incident = await resolvesNothing()
-  assert.ok(stage.incidents.dismiss(incident, 'alice'))
+  const dismiss = paths.incidentAction(incident, 'dismiss')
+  for (const page of [paths.incident(incident), paths.app('303-home-assistant')])
+    assert.ok((await alice.read(page)).includes(dismiss), `${page} has no button`)
+  await alice.post(dismiss)
   assert.equal([findDoubt(), listResolved()], [undefined, []])
 
   await fail()
