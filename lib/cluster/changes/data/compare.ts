@@ -65,7 +65,7 @@ const findRenamed = (
   )
 
 /** The time at which the nearest folder above a missing file last lost or got an entry. */
-const findRemoval = (path: string, { folders, now }: DataListing): number => {
+export const findRemoval = (path: string, { folders, now }: DataListing): number => {
   for (let folder = dirname(path); folder !== '/'; folder = dirname(folder))
     if (folders[folder] !== undefined) return folders[folder]!
   return now

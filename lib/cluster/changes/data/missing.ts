@@ -1,11 +1,14 @@
 /** Tells from a record and a later listing whether a service runs without the data that it had. Pure. */
 import { basename, dirname } from 'node:path'
+import { minutes, seconds } from '../../../base/clock.ts'
 import { isBelow } from '../../../base/sanitize.ts'
-import { BURST, hasLostMost, isGone, listLasting } from './compare.ts'
-import type { DataFile, DataListing, DataRecord, MissingData } from './types.ts'
+import { BURST, findRemoval, hasLostMost, isGone, listLasting } from './compare.ts'
+import type { DataFile, DataListing, DataRecord, LostPlace, MissingData } from './types.ts'
 
 /** If this folder is newer than a record, the whole disk is a copy, as after a restore. */
 export const SYSTEM_FOLDER = '/etc'
+/** An outage is seen up to this long after its service has lost its data. */
+export const SEEN_LATE_MS = minutes(2)
 /** This many lost files are enough to see that the data is back. */
 const MOST_AWAITED = 20
 
@@ -75,7 +78,7 @@ export const findLosses = (
 }
 
 /** Only files of the former time prove that, because new data grows to any size. */
-const hasReturned = ({ files }: MissingData, present: DataListing): boolean =>
+const hasReturned = ({ files }: LostPlace, present: DataListing): boolean =>
   Object.entries(files).some(
     ([path, was]) =>
       present.files[path]?.identity === was.identity || isCopyOf(was, present.files[path]),
@@ -94,6 +97,21 @@ const pickAwaited = (lost: readonly string[], files: Files, present: DataListing
       }),
   )
 
+export const listLostPlaces = (missing: MissingData | undefined): LostPlace[] =>
+  missing?.place ? [{ place: missing.place, files: missing.files }, ...(missing.others ?? [])] : []
+
+/** Files that only pass through a folder may have left it long before an outage. Returns how long ago (ms), or 0 for any other loss. */
+const measureDeparture = (
+  lost: readonly string[],
+  { now, files }: Pick<DataRecord, 'now' | 'files'>,
+  present: DataListing,
+): number => {
+  if (lost.some((path) => present.files[path] || files[path]!.content?.schema)) return 0
+  const leftAt = Math.max(...lost.map((path) => findRemoval(path, present)))
+  // A folder that has not changed since the record is another one, such as a bare mount point.
+  return leftAt > now ? seconds(Math.max(0, present.now - leftAt)) : 0
+}
+
 /** Compares a service with its newest record, and carries on the loss that this record knows of. `at` is in ms. */
 export const followMissing = (
   record: DataRecord,
@@ -101,22 +119,34 @@ export const followMissing = (
   program: readonly string[],
   at: number,
 ): Pick<DataRecord, 'missing' | 'emptied'> => {
-  const known = record.missing?.place ? record.missing : undefined
-  if (known && hasReturned(known, present)) return { missing: undefined, emptied: undefined }
+  const [awaited, ...others] = listLostPlaces(record.missing).filter(
+    (one) => !hasReturned(one, present),
+  )
+  if (record.missing?.place && !awaited) return { missing: undefined, emptied: undefined }
+  const known = awaited && { ...record.missing!, ...awaited, others }
+  // The start after a restore finds its folder replaced too, which must not make that one for scratch files.
+  if (known?.isReported) return { missing: known, emptied: undefined }
   const losses = findLosses(record, present, program)
   const hasOtherData = listLasting(record.files).some(
     (path) => ![...losses.keys(), ...program].some((place) => isBelow(path, place)),
   )
-  // A place that two starts in a row have emptied is for scratch files, unless the service has nothing else.
-  const [place, lost] =
-    [...losses].find(([one]) => !hasOtherData || !record.emptied?.includes(one)) ?? []
-  const found = lost && {
-    place,
-    at,
-    files: pickAwaited(lost, record.files, present),
+  const [latest, ...earlier] = [...losses]
+    // A place that two starts in a row have emptied is for scratch files, unless the service has nothing else.
+    .filter(([place]) => !hasOtherData || !record.emptied?.includes(place))
+    .map(([place, lost]) => {
+      const mayPass = hasOtherData && present.folders[place] !== undefined
+      const ago = mayPass ? measureDeparture(lost, record, present) : 0
+      return { place, at: at - ago, files: pickAwaited(lost, record.files, present) }
+    })
+    .sort((a, b) => b.at - a.at)
+  const found = latest && {
+    ...latest,
+    others: earlier
+      .filter((one) => latest.at - one.at <= SEEN_LATE_MS)
+      .map(({ place, files }) => ({ place, files })),
     isReported: record.missing?.isReported,
   }
-  return { missing: known?.isReported ? known : (found ?? known), emptied: [...losses.keys()] }
+  return { missing: found ?? known, emptied: [...losses.keys()] }
 }
 
 /**

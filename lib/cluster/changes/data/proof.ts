@@ -5,7 +5,8 @@ import type { Ssh } from '../../ssh/ssh.ts'
 import type { ServiceState, Survey } from '../services/types.ts'
 import type { VersionStore } from '../version-store.ts'
 import { dropBelow } from './listing.ts'
-import { compareWithRecord } from './recorder.ts'
+import { listLostPlaces, SEEN_LATE_MS } from './missing.ts'
+import { compareWithRecord, isAcceptedSince } from './recorder.ts'
 import type { DataRecord, DataRecords } from './types.ts'
 
 /** `since` is the beginning of the outage (ms), and `backSince` its end (monotonic ms). */
@@ -44,8 +45,6 @@ type Options = {
 const RETRIES_MS = seconds(30)
 /** If the data cannot be listed for this long, the owner is asked to look. */
 const GIVES_UP_MS = minutes(3)
-/** An outage is seen up to this long after its service has started without its data. */
-const SEEN_LATE_MS = minutes(2)
 
 type Attempt = { backSince: number; dueAt: number; hasEnded?: true }
 
@@ -79,14 +78,15 @@ export const createDataProof = ({
       () => undefined,
     )
     const missing = found ? found.missing : record!.missing
-    const counts = missing && (missing.isReported || missing.at >= since - SEEN_LATE_MS)
+    const counts = missing?.isReported || (missing?.place && missing.at >= since - SEEN_LATE_MS)
     const isUnlisted = !counts && (!found || found.isPartial)
     if (isUnlisted && clock.monotonic() - backSince < GIVES_UP_MS) return false
     const told = counts ? missing : isUnlisted ? { at, files: {} } : undefined
-    update(key, service.name, (one) => ({
-      ...one,
-      missing: told ? { ...told, isReported: true } : missing,
-    }))
+    update(key, service.name, (one) =>
+      isAcceptedSince(record, one)
+        ? one
+        : { ...one, missing: told ? { ...told, isReported: true } : missing },
+    )
     return true
   }
 
@@ -128,7 +128,12 @@ export const createDataProof = ({
     accept: (key, service) =>
       update(key, service, ({ missing, ...record }) =>
         // A record from before the loss would lead to the same finding again.
-        missing?.place && record.at < missing.at ? dropBelow(record, [missing.place]) : record,
+        missing && record.at < missing.at
+          ? dropBelow(
+              record,
+              listLostPlaces(missing).map(({ place }) => place),
+            )
+          : record,
       ),
     forget: (key) => void lacking.delete(key),
   }

@@ -19,10 +19,10 @@ import {
   type MachineAccess,
   readContents,
 } from './listing.ts'
-import { followMissing, keepVanished, listAbandoned } from './missing.ts'
+import { followMissing, keepVanished, listAbandoned, listLostPlaces } from './missing.ts'
 import { readServer } from './tables/reading.ts'
 import type { ServerRecord } from './tables/types.ts'
-import type { DataFile, DataRecord } from './types.ts'
+import type { DataFile, DataRecord, DataRecords } from './types.ts'
 
 export const RENEWS_MS = hours(1)
 /** Going back may skip two later versions. */
@@ -114,6 +114,8 @@ const isDue = (
   return at - last.at >= restsMs || hasStartedSince(service, last)
 }
 
+const isUnlisted = ({ missing }: DataRecord): boolean => missing !== undefined && !missing.place
+
 /** `isPartial`: a share has not answered, so its data is left out. `at` is in ms. Throws `unreachable` if nothing can be listed. */
 export const compareWithRecord = async (
   reach: MachineAccess,
@@ -121,16 +123,29 @@ export const compareWithRecord = async (
   record: DataRecord,
   at: number,
 ): Promise<Pick<DataRecord, 'missing' | 'emptied'> & { isPartial: boolean }> => {
-  const files = { ...record.missing?.files, ...record.files }
+  const lost = listLostPlaces(record.missing)
+  const files: DataRecord['files'] = Object.assign(
+    {},
+    ...lost.map((one) => one.files),
+    record.files,
+  )
   const present = await listAgain(reach, service, { ...record, files })
-  const places = [...record.places, ...(record.missing?.place ? [record.missing.place] : [])]
+  const places = [...record.places, ...lost.map(({ place }) => place)]
   const reached = dropBelow(present, listAbandoned({ places, files }, present))
   const unlisted = present.lacksShares ? (record.shares ?? []) : []
   const program = Object.keys(service.program?.places ?? {})
   const found = followMissing(dropBelow(record, unlisted), reached, program, at)
-  const isPartial = unlisted.length > 0 && !record.lacksShares
-  return { ...found, missing: found.missing ?? (isPartial ? record.missing : undefined), isPartial }
+  // A share that was silent before the start is no news, but one that has fallen silent with it stays in doubt.
+  const isPartial = unlisted.length > 0 && (!record.lacksShares || isUnlisted(record))
+  const doubt = isPartial ? (record.missing ?? { at, files: {} }) : undefined
+  return { ...found, missing: found.missing ?? doubt, isPartial }
 }
+
+/** The owner may dismiss a loss while a listing runs, which then must not bring it back. */
+export const isAcceptedSince = (
+  before: DataRecord | undefined,
+  now: DataRecord | undefined,
+): boolean => before?.missing?.isReported === true && !now?.missing
 
 /** The end of an outage may come long after the start, so the new record notes what that start has lacked. */
 const carryOver = async (
@@ -140,7 +155,10 @@ const carryOver = async (
   record: DataRecord,
 ): Promise<void> => {
   const isNewRun = hasStartedSince(service, known)
-  const compares = known.missing?.isReported || (isNewRun && Object.keys(known.files).length > 0)
+  const compares =
+    known.missing?.isReported ||
+    isUnlisted(known) ||
+    (isNewRun && Object.keys(known.files).length > 0)
   const found = compares ? await compareWithRecord(reach, service, known, record.at) : known
   record.missing = found.missing
   record.emptied = isNewRun && compares ? found.emptied : isNewRun ? undefined : known.emptied
@@ -175,13 +193,15 @@ export const recordData = async (
 ): Promise<void> => {
   if (hasSupervisor(services)) return
   const key = machineKey(reach.machine)
-  const all = Object.fromEntries(
-    Object.entries(store.dataOf(key)).filter(
-      // A reported loss outlasts its service, because its end would be told as the return of the data.
-      ([name, [newest]]) =>
-        newest?.missing?.isReported || services.some((one) => one.name === name),
-    ),
-  )
+  const readAll = (): DataRecords =>
+    Object.fromEntries(
+      Object.entries(store.dataOf(key)).filter(
+        // A reported loss outlasts its service, because its end would be told as the return of the data.
+        ([name, [newest]]) =>
+          newest?.missing?.isReported || services.some((one) => one.name === name),
+      ),
+    )
+  let all = readAll()
   const failures: unknown[] = []
   for (const one of working) {
     const known = all[one.service.name] ?? []
@@ -191,6 +211,8 @@ export const recordData = async (
       if (known[0]) await carryOver(reach, one.service, known[0], record)
       // An update that has begun since the look may have changed the data already.
       if (!(await hasRunSince(reach, one.service, (at - (lagMs ?? 0)) / 1000))) continue
+      all = readAll()
+      if (isAcceptedSince(known[0], all[one.service.name]?.[0])) record.missing = undefined
       const former = known.filter(({ version }) => version !== record.version)
       all[one.service.name] = [record, ...former].slice(0, MOST_VERSIONS)
       store.saveData(key, all)

@@ -57,6 +57,8 @@ export type DataListing = {
   restartedAt?: number | undefined
 }
 
+export type LostPlace = { place: string; files: Record<string, DataFile> }
+
 /** A service has been seen to run without this data. `at` is in ms by the clock of Jarvis. */
 export type MissingData = {
   /** Undefined if the data could not be listed. */
@@ -64,6 +66,8 @@ export type MissingData = {
   at: number
   /** Some of the lost files, by which their return is seen. */
   files: Record<string, DataFile>
+  /** Further places that were lost with it. */
+  others?: LostPlace[] | undefined
   /** It was found at the end of an outage, and so is a problem. */
   isReported?: true | undefined
 }

@@ -1,0 +1,147 @@
+/** What the end of an outage finds, over several records of one service. */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { hours, minutes, seconds } from '../../../../lib/base/clock.ts'
+import { createDataProof } from '../../../../lib/cluster/changes/data/proof.ts'
+import { recordData } from '../../../../lib/cluster/changes/data/recorder.ts'
+import { machineKey, nodeMachine } from '../../../../lib/cluster/machine.ts'
+
+const test = suite('missing data')
+
+const machine = nodeMachine('pve')
+const key = machineKey(machine)
+const [PHOTOS, INBOX, INDEX] = ['/srv/photos', '/srv/inbox', '/srv/index']
+
+/** The service has one file in each of three folders, and a record of them. */
+const openShop = async () => {
+  let [now, records, work] = [hours(1000), {}, Promise.resolve()]
+  const service = { kind: 'unit', name: 'shop.service', roots: [], loadedAt: now }
+  const folder = (place, at = now / 1000) => [
+    `place ${place}`,
+    `entry 41ed 1 4096 1 ${at} ${at} ${place}`,
+  ]
+  const file = (place, at) => `entry 81a4 ${at} 900 ${at} ${at} ${at} ${place}/one`
+  const whole = (place, at = 1) => [...folder(place, at), file(place, at)]
+  const disk = { [PHOTOS]: whole(PHOTOS), [INBOX]: whole(INBOX), [INDEX]: whole(INDEX) }
+  const shop = { deadShare: undefined, onCommand() {} }
+  const exec = async (_, command, { input }) => {
+    shop.onCommand()
+    const isCut =
+      shop.deadShare && String(command).includes('list_entries') && !input.startsWith('local')
+    const lines = Object.entries(disk).flatMap(([one, all]) => (one === shop.deadShare ? [] : all))
+    const stdout = [`now ${now / 1000}`, ...(isCut ? ['cut'] : lines), 'end\n'].join('\n')
+    return { code: 0, stdout, stderr: '' }
+  }
+  const options = {
+    ssh: { exec },
+    clock: { now: () => now, monotonic: () => now },
+    versions: {
+      dataOf: () => structuredClone(records),
+      saveData: (_, all) => {
+        records = structuredClone(all)
+      },
+      saveServers() {},
+    },
+    surveyOf: () => ({ services: [service] }),
+    enqueue: (_, next) => (work = next()),
+  }
+  const proof = createDataProof(options)
+  const pass = (ms) => (now += ms)
+  const record = async () => {
+    const working = [{ service, isProved: true }]
+    await recordData({ ssh: { exec }, machine }, options, options.surveyOf(), working, pass(1000))
+    proof.forget(key)
+  }
+  const start = async () => {
+    service.loadedAt = pass(seconds(30))
+    await record()
+  }
+  const listLacking = () => proof.listLacking(key).map(({ place = 'unlisted' }) => place)
+  /** `meanwhile` happens while the service is down. */
+  const fail = async (meanwhile = () => {}) => {
+    const since = pass(minutes(10))
+    meanwhile()
+    await start()
+    const recovery = { machine, services: [service.name], since, backSince: now }
+    while (!proof.hasCompared(recovery)) {
+      await work
+      pass(seconds(30))
+    }
+    return listLacking()
+  }
+  const empty = (place) => {
+    disk[place] = folder(place)
+  }
+  const dismiss = () => proof.accept(key, service.name)
+  disk[PHOTOS].push(`share ${PHOTOS}`)
+  await record()
+  pass(minutes(1))
+  const steps = { pass, record, start, fail, empty, dismiss, listLacking }
+  return Object.assign(shop, { disk, folder, whole, ...steps })
+}
+
+test('a folder whose files have left it before the outage has lost nothing', async () => {
+  const shop = await openShop()
+  shop.empty(INBOX)
+  assert.equal(await shop.fail(), [])
+})
+
+test('such a folder hides no loss in another, and the bare mount point of a disk is no such folder', async () => {
+  const shop = await openShop()
+  shop.empty(PHOTOS)
+  const unmount = () => Object.assign(shop.disk, { [INBOX]: shop.folder(INBOX, 1) })
+  assert.equal(await shop.fail(unmount), [INBOX])
+})
+
+test('the return of one folder leaves the loss of another', async () => {
+  const shop = await openShop()
+  assert.equal(await shop.fail(() => [PHOTOS, INBOX].forEach(shop.empty)), [PHOTOS])
+  shop.disk[PHOTOS] = shop.whole(PHOTOS)
+  await shop.start()
+  assert.equal(shop.listLacking(), [INBOX])
+  shop.disk[INBOX] = shop.whole(INBOX)
+  await shop.start()
+  assert.equal(shop.listLacking(), [])
+})
+
+test('a share that has died in the outage is in doubt until it answers', async () => {
+  const shop = await openShop()
+  assert.equal(await shop.fail(() => Object.assign(shop, { deadShare: PHOTOS })), ['unlisted'])
+  for (const expected of [['unlisted'], ['unlisted'], []]) {
+    if (expected.length === 0) shop.deadShare = undefined
+    shop.pass(hours(1))
+    await shop.record()
+    assert.equal(shop.listLacking(), expected)
+  }
+})
+
+test('a share that stays dead is dismissed only once', async () => {
+  const shop = await openShop()
+  await shop.fail(() => Object.assign(shop, { deadShare: PHOTOS }))
+  shop.dismiss()
+  assert.equal(await shop.fail(), [])
+})
+
+test('a folder that was restored from a backup is not taken for one of scratch files', async () => {
+  const shop = await openShop()
+  const makeAnew = () => {
+    const at = shop.pass(seconds(5)) / 1000
+    shop.disk[INBOX] = [...shop.whole(INBOX, at), `entry 41ed 1 4096 ${at} ${at} ${at} ${INBOX}`]
+  }
+  await shop.fail(makeAnew)
+  makeAnew()
+  await shop.start()
+  shop.dismiss()
+  assert.equal(await shop.fail(makeAnew), [INBOX])
+})
+
+test('a loss that is dismissed while a record is taken stays dismissed', async () => {
+  const shop = await openShop()
+  await shop.fail(() => shop.empty(INBOX))
+  shop.pass(hours(1))
+  shop.onCommand = shop.dismiss
+  await shop.record()
+  assert.equal(shop.listLacking(), [])
+})
+
+test.run()
