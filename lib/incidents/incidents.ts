@@ -42,7 +42,7 @@ import { disksIn, type FullDisk } from './problems/full-disks.ts'
 import { lookForProblems, type NextStep, type Problem } from './problems/problems.ts'
 import type { FailedJob, OwnFailure, Scene } from './problems/types.ts'
 import { createRecorder } from './recorder.ts'
-import { isAboutData, judgeRecoveredData } from './recovered-data.ts'
+import { hasInterrupted, isAboutData, judgeRecoveredData } from './recovered-data.ts'
 import { goesWith, mayBeRemoved } from './removal.ts'
 import { createRestartPolicies, type RestartPolicies } from './restart-policies.ts'
 import {
@@ -326,9 +326,9 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     }
     const judgeData = (problem: Problem): ReturnType<typeof judgeRecoveredData> => {
       const [entry, incident] = [watch.tracked.get(problem.id), active().get(problem.id)]
-      if (!entry || !incident || !isServiceOutage(problem)) return undefined
+      if (!entry || !incident || !hasInterrupted(problem)) return undefined
       if (!seen.isOver(problem) || explainMootEnd(incident, watch)) return undefined
-      return judgeRecoveredData(entry, watch)
+      return judgeRecoveredData(entry, watch, clock.monotonic())
     }
     const seen: Parameters<typeof track>[1] = {
       problems: look.problems
@@ -346,12 +346,11 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
         !mayLackData(problem),
       awaitsVerdict(problem) {
         const { key } = splitKey(problem.object)
-        if (!isMachineKey(key) || !isServiceOutage(problem)) return false
-        return Boolean(
-          isUnderWork(key, watch) ||
-            jobs?.isRepairing(active().get(problem.id)?.id ?? 0) ||
-            judgeData(problem),
-        )
+        if (!isMachineKey(key)) return false
+        const isJudged =
+          isServiceOutage(problem) &&
+          (isUnderWork(key, watch) || jobs?.isRepairing(active().get(problem.id)?.id ?? 0))
+        return Boolean(isJudged || judgeData(problem))
       },
     }
     watch.tracked = track(watch.tracked, seen, clock.now(), clock.monotonic()).tracked

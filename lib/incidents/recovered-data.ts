@@ -1,5 +1,7 @@
 /** Keeps the incident of an outage from ending until its services are seen to have their data. */
+import { minutes } from '../base/clock.ts'
 import { isKeyOf } from '../base/keys.ts'
+import { isServiceOutage } from '../base/sentences/problem.ts'
 import { splitKey } from '../base/sites.ts'
 import { findByCheck, findByService } from '../cluster/applications/find.ts'
 import { findMachine } from '../cluster/state/machines.ts'
@@ -9,11 +11,21 @@ import type { Problem } from './problems/problems.ts'
 import { identityOf, type SiteWatch } from './site-watch.ts'
 import type { Tracked } from './track.ts'
 
+/** A guest gets this long to start its services and to be looked into. */
+const BOOTS_MS = minutes(3)
+
 const nameKind = (key: string): Problem['kind'] =>
   isKeyOf('node', key) ? 'node.data-missing' : 'guest.data-missing'
 
 export const isAboutData = ({ kind, object }: Pick<Problem, 'kind' | 'object'>): boolean =>
   kind === nameKind(splitKey(object).key)
+
+/** A problem of a whole guest, such as its crash, takes the place of the outages of these checks. */
+const listCovered = ({ object, affected = [], outage }: Problem): readonly string[] =>
+  isKeyOf('guest', splitKey(object).key) && !isServiceOutage({ outage }) ? affected : []
+
+export const hasInterrupted = (problem: Problem): boolean =>
+  isServiceOutage(problem) || listCovered(problem).length > 0
 
 /** Returns the services of the failed applications and of what they have failed for, by the key of their machine. */
 const listServices = (problem: Problem, watch: SiteWatch): Map<string, string[]> => {
@@ -28,7 +40,7 @@ const listServices = (problem: Problem, watch: SiteWatch): Map<string, string[]>
   for (const part of [problem, ...(problem.parts ?? []).map((one) => one.problem)]) {
     const failed = failedServiceOf(identityOf(part))
     if (failed) add(own, findByService(applicationsOf(own), failed)?.services ?? [failed])
-    for (const check of part.outage?.checks ?? [])
+    for (const check of [...(part.outage?.checks ?? []), ...listCovered(part)])
       add(own, findByCheck(applicationsOf(own), check)?.services)
     for (const { errorIn } of part.outage?.diagnoses ?? [])
       if (errorIn) add(errorIn.machine, [errorIn.service])
@@ -40,13 +52,22 @@ const listServices = (problem: Problem, watch: SiteWatch): Map<string, string[]>
 export const judgeRecoveredData = (
   { problem, phase, phaseSince, since }: Tracked,
   watch: SiteWatch,
+  monotonic: number,
 ): { successor?: string } | undefined => {
   const proof = watch.diagnosis?.changes?.surveyor?.data
   if (!proof) return undefined
+  const covered = listCovered(problem)
+  const isStarting = watch
+    .checks?.()
+    ?.some(({ check, status }) => covered.includes(check.name) && status === 'down')
   let isPending = false
   for (const [key, services] of listServices(problem, watch)) {
     const machine = findMachine(watch.snapshot(), key)
-    if (!machine || !watch.inside?.(key) || !proof.knowsData(key, services)) continue
+    if (!machine || !proof.knowsData(key, services)) continue
+    if (isStarting || !watch.inside?.(key)) {
+      isPending ||= phase !== 'clearing' || monotonic - phaseSince < BOOTS_MS
+      continue
+    }
     if (
       phase !== 'clearing' ||
       isUnderWork(key, watch) ||

@@ -108,6 +108,23 @@ test('nor does a check that passes only long after that start', async () => {
   await resolvesNothing()
 })
 
+test('nor does the start of its crashed guest, unless the data is there', async () => {
+  const { stage, until, makeFolder, findDoubt, listResolved } = await openRecorded()
+  const crash = async (meanwhile = () => {}) => {
+    stage.scenarios.on('guest-crashed', '303')
+    await stage.pass(minutes(4))
+    meanwhile()
+    stage.scenarios.off('guest-crashed')
+  }
+  await crash()
+  await until(() => listResolved().length > 0, minutes(2))
+  await stage.pass(minutes(65))
+  await crash(makeFolder)
+  await until(findDoubt)
+  await stage.pass(minutes(10))
+  assert.is(listResolved().length, 1)
+})
+
 test('data that cannot be listed is in doubt until it can', async () => {
   const { stage, guest, whole, until, fail, start, findDoubt, resolvesNothing } =
     await openRecorded()
