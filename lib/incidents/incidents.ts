@@ -42,7 +42,12 @@ import { disksIn, type FullDisk } from './problems/full-disks.ts'
 import { lookForProblems, type NextStep, type Problem } from './problems/problems.ts'
 import type { FailedJob, OwnFailure, Scene } from './problems/types.ts'
 import { createRecorder } from './recorder.ts'
-import { hasInterrupted, isAboutData, judgeRecoveredData } from './recovered-data.ts'
+import {
+  hasInterrupted,
+  isAboutData,
+  judgeRecoveredData,
+  suspectInterrupted,
+} from './recovered-data.ts'
 import { goesWith, mayBeRemoved } from './removal.ts'
 import { createRestartPolicies, type RestartPolicies } from './restart-policies.ts'
 import {
@@ -369,6 +374,11 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
           id: idAsItsSiteSees(problem.id),
           partOf: phase === 'clearing' ? judgeData(problem)?.successor : findSuccessor(problem),
         })
+    try {
+      suspectInterrupted(watch)
+    } catch (error) {
+      log.error('incidents: missing data could not be stored', { why: messageOf(error) })
+    }
     recheck(watch, clock.monotonic())
   }
 

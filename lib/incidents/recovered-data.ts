@@ -1,9 +1,10 @@
 /** Keeps the incident of an outage from ending until its services are seen to have their data. */
 import { minutes } from '../base/clock.ts'
-import { isKeyOf } from '../base/keys.ts'
+import { isKeyOf, keyOf } from '../base/keys.ts'
 import { isServiceOutage } from '../base/sentences/problem.ts'
 import { splitKey } from '../base/sites.ts'
 import { findByCheck, findByService } from '../cluster/applications/find.ts'
+import { machineKey } from '../cluster/machine.ts'
 import { findMachine } from '../cluster/state/machines.ts'
 import { isUnderWork } from './diagnosis/scene.ts'
 import { failedServiceOf } from './problems/failed-service.ts'
@@ -80,4 +81,20 @@ export const judgeRecoveredData = (
     if (lacking) return { successor: `${nameKind(key)} ${key} ${lacking.name}` }
   }
   return isPending ? {} : undefined
+}
+
+const OF_MACHINES: readonly Problem['kind'][] = ['guest.crashed', 'node.lost', 'node.restarted']
+
+/** Such an incident ends when its machine is back, and that may be long before each service has started. */
+export const suspectInterrupted = (watch: SiteWatch): void => {
+  const proof = watch.diagnosis?.changes?.surveyor?.data
+  const sinces = new Map<string, number>()
+  for (const { problem, since } of watch.tracked.values()) {
+    if (!OF_MACHINES.includes(problem.kind)) continue
+    const { key } = splitKey(problem.object)
+    const guests = watch.snapshot().guests.filter(({ node }) => keyOf('node', node) === key)
+    for (const one of [key, ...guests.map(machineKey)])
+      sinces.set(one, Math.min(sinces.get(one) ?? since, problem.since ?? since))
+  }
+  for (const [key, since] of sinces) proof?.suspect(key, since)
 }

@@ -125,6 +125,21 @@ test('nor does the start of its crashed guest, unless the data is there', async 
   assert.is(listResolved().length, 1)
 })
 
+test('a start without the data after a power cut is reported, and not everything is said to be back', async () => {
+  const { stage, alerts, until, makeFolder, findDoubt } = await openRecorded()
+  stage.scenarios.on('node-down', 'agent1')
+  await stage.pass(minutes(2))
+  makeFolder()
+  stage.scenarios.off('node-down')
+  await until(findDoubt, minutes(10))
+  await stage.pass(minutes(16))
+  const subjects = alerts()
+    .map(({ subject }) => subject)
+    .join('\n')
+  assert.match(subjects, 'may have started without its data')
+  assert.not.match(subjects, 'everything on agent1 is back')
+})
+
 test('data that cannot be listed is in doubt until it can', async () => {
   const { stage, guest, whole, until, fail, start, findDoubt, resolvesNothing } =
     await openRecorded()

@@ -26,6 +26,8 @@ export type DataProof = {
   knowsData(key: string, services: readonly string[]): boolean
   /** Starts the comparison, and returns true once it has ended. Its findings are in `listLacking`. */
   hasCompared(recovery: Recovery): boolean
+  /** The whole machine has been down since this time (ms). What its services lack at their next starts is reported. */
+  suspect(key: string, since: number): void
   listLacking(key: string): readonly LackingService[]
   /** The owner has looked at the data of the service. */
   accept(key: string, service: string): void
@@ -45,6 +47,8 @@ type Options = {
 const RETRIES_MS = seconds(30)
 /** If the data cannot be listed for this long, the owner is asked to look. */
 const GIVES_UP_MS = minutes(3)
+/** The services of a machine that was down have started, and have a new record, within this time. */
+const STARTS_MS = minutes(30)
 
 type Attempt = { backSince: number; dueAt: number; hasEnded?: true }
 
@@ -59,6 +63,7 @@ export const createDataProof = ({
   enqueue,
 }: Options): DataProof => {
   const attempts = new Map<string, Attempt>()
+  const suspected = new Map<string, { since: number; until: number }>()
   const lacking = new Map<string, LackingService[]>()
 
   const update = (key: string, name: string, change: (record: DataRecord) => DataRecord): void => {
@@ -90,7 +95,22 @@ export const createDataProof = ({
     return true
   }
 
+  const reportNoted = (key: string): void => {
+    const { since = 0, until = 0 } = suspected.get(key) ?? {}
+    if (clock.now() > until) return
+    for (const [name, [record]] of Object.entries(versions.dataOf(key))) {
+      const { missing } = record ?? {}
+      if (missing?.place && missing.at >= since - SEEN_LATE_MS)
+        update(key, name, (one) => ({ ...one, missing: { ...missing, isReported: true } }))
+    }
+  }
+
   return {
+    suspect(key, since) {
+      const isKnown = suspected.get(key)?.since === since
+      suspected.set(key, { since, until: clock.now() + STARTS_MS })
+      if (!isKnown) reportNoted(key)
+    },
     knowsData(key, services) {
       const all = versions.dataOf(key)
       return services.some((name) => hasData(all[name]?.[0]))
@@ -135,6 +155,9 @@ export const createDataProof = ({
             )
           : record,
       ),
-    forget: (key) => void lacking.delete(key),
+    forget(key) {
+      lacking.delete(key)
+      reportNoted(key)
+    },
   }
 }
