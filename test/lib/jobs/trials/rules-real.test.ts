@@ -26,7 +26,11 @@ const chooseIp = (): string => (hasBusyBox ? 'ip() { busybox ip "$@"; }\n' : '')
 const exec = async (_, [, flag, script, ...words]) =>
   spawnSync('nsenter', [...enter(), flag, chooseIp() + script, ...words], { encoding: 'utf8' })
 const describe = (): string => sh('iptables-save | grep ^-A || :; ip rule; ip route')
-const listState = (): string[] => sh(`set +e\n${chooseIp()}${LISTING}\nlist_state`).split('\n')
+/** Only the network is the test's own, and other tests mount disks meanwhile. */
+const listState = (): string[] =>
+  sh(`set +e\n${chooseIp()}${LISTING}\nlist_state`)
+    .split('\n')
+    .filter((line) => /^(?:firewall|rule|route) /.test(line))
 const toDifference = (line: string) => ({
   kind: line.split(' ')[0],
   text: line.replace(/^\S+ /, ''),
