@@ -19,6 +19,7 @@ const MOST_GUESSES = 2
 const nameRemoval = (lines: readonly string[]): Phrase => {
   const [kind, name] = lines[0]!.split(' ')
   if (kind === 'unit') return [['stop', nameOf(name)]]
+  if (kind === 'joined') return [['reconnect', `${nameOf(name)} to its network`]]
   return [['remove', lines.length > 1 ? 'the new rules' : 'the new rule']]
 }
 

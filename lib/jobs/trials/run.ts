@@ -27,7 +27,7 @@ const REFUSALS = {
   'not-in-backup': 'The backup does not have {subject} as it last worked.',
   'no-layers': 'Jarvis cannot open the files of the container {subject} for writing.',
   'no-download': 'The package {subject} could not be downloaded.',
-  'rule-stays': 'Jarvis could not remove the rule.',
+  'rule-stays': 'Jarvis could not change the network.',
   'rule-unclear':
     'Jarvis cannot tell this routing rule from others, so it could not add the same one again. Remove it by hand.',
   'rule-gone': 'Jarvis could not add a rule again. The rules are listed in {subject}.',

@@ -19,13 +19,13 @@ function top(path, set,  found) { for (; path != ""; path = above(path)) if (pat
 
 /**
  * A new folder is a moved one if it has nearly all names of a lost folder, and either was born before the baseline or
- * has only the same files. A folder that was made again in the old place is not lost itself.
+ * has only the same files. A folder that was made again in the old place is not lost itself, and a file that was made again in it only differs.
  */
 const FIND_MOVES = `function find_moves(  path, to, from, name, n, i, pair, folders) {
   for (path in now) if (!(path in was) && now[path] == "d") made[path]
   for (path in now) if (!(path in was))
     for (to = above(path); to in made; to = above(to)) { name = substr(path, length(to) + 1); if (++holders[name] <= 5) holds[name] = holds[name] FS to }
-  for (path in gone) for (from = above(path); from != ""; from = above(from)) {
+  for (path in unfound) for (from = above(path); from != ""; from = above(from)) {
     name = substr(path, length(from) + 1); below[from]++
     for (i = split(holds[name], folders, FS); i > 1; i--) {
       votes[from FS folders[i]]++
@@ -54,17 +54,17 @@ function has_lost(a, b,  bit) {
 function report(how, subject) { print how, subject, $1, $2, $3, $4, $5, $6, mode[$1], owner[$1], size[$1], how == "moved" ? moved[subject] : "" }
 FILENAME == "skipped" { skipped[$0]; next }
 FILENAME == "occupied" { occupied[$0]; next }
-FILENAME == "births" { if ($1 > 0 && $1 < taken) old[$2]; next }
+FILENAME == "births" { if ($1 >= taken) young[$2]; else if ($1 > 0) old[$2]; next }
 top($1, skipped) != "" { next }
 FILENAME == "fresh" { now[$1] = $2; mode[$1] = $3; owner[$1] = $4; size[$1] = $5; new_stamp[$1] = $5 FS $6; next }
 $2 == "d" && $1 in now && now[$1] != "d" { skipped[$1]; next }
-{ was[$1]; rows[++count] = $0; stamp[$1] = $5 FS $6; if (!($1 in now)) gone[$1] }
+{ was[$1]; rows[++count] = $0; stamp[$1] = $5 FS $6; if (!($1 in now)) gone[$1]; if (!($1 in now) || (above($1) in young && stamp[$1] != new_stamp[$1])) unfound[$1] }
 $2 == "l" && !($1 in now && now[$1] == "d") { skipped[$1] }
 END {
   find_moves()
   for (row = 1; row <= count; row++) {
     $0 = rows[row]
-    if ($1 in gone && top($1, moved) != "") report("moved", top($1, moved))
+    if ($1 in unfound && top($1, moved) != "") report("moved", top($1, moved))
     else if ($1 in gone) report("deleted", top($1, gone))
     else if (now[$1] == $2) {
       if (stamp[$1] != new_stamp[$1]) report("changed", $1)
@@ -79,6 +79,7 @@ END {
  * Of a package, only its checksums tell what is right, because it may have been upgraded since.
  * Other files change while their application works, so only code that has shrunk counts as changed there.
  * A link is of no use without its file. A file that another user has owned may be his program, so it gets no bit setuid.
+ * A file in a folder of caches that is named after unchanged code beside that folder is made from it, and so needs no source.
  * A backup may lack the last write to a file, so it is the source only of code that is older than the start of the service.
  */
 const FIND_SOURCES = String.raw`${PATHS}
@@ -90,26 +91,32 @@ function is_installed(  name) {
   name = tolower($3)
   return $3 in loaded || name ~ /${CODE}/ || $3 ~ /${TREE}/ || (name ~ /\/s?bin\/[^\/]*$/ && $5 ~ /[57]..$/)
 }
+function stem(path) { sub(/[.][^\/]*$/, "", path); return path }
+function origin(path) { return above(above(path)) stem(substr(path, length(above(path)) + 1)) }
+function note_code(path) { if (has_caches && stem(path) in cached && !(path in wanted)) made[stem(path)] }
+function is_cache() { return $1 == "changed" && $4 == "f" && $11 < $7 && tolower(above($3)) ~ /cache[^\/]*$/ }
 function follow(link, target) {
   if (target !~ /^\//) target = above(link) "/" target
   while (sub(/\/[^\/]*\/[.][.]\//, "/", target)) continue
   return target
 }
-FILENAME == "groups" { rows[++count] = $0; wanted[$3] = $7 FS $8; if ($1 == "deleted" && $4 == "f") deleted[$3]; next }
+FILENAME == "groups" { rows[++count] = $0; wanted[$3] = $7 FS $8; if ($1 == "deleted" && $4 == "f") deleted[$3]; if (is_cache()) cached[origin($3)] = has_caches = 1; next }
 FILENAME == "loaded" { loaded[$2]; next }
 FILENAME ~ /diversions$/ { diverted[named($0)]; next }
 FILENAME == "copies" { if ($1 in wanted && wanted[$1] == $2 FS $3) copied[$1]; next }
 FILENAME == "images" { if ($1 in wanted && wanted[$1] == $5 FS $6) imaged[$1]; next }
 FILENAME ~ /manifest$/ {
+  if ($1 == "code" || $1 == "part") note_code($5)
   if ($1 == "data") data[$5]
   else if ($5 in wanted && wanted[$5] == $2 FS $3) { program[$5] = above(FILENAME) "/program.tar.gz"; if ($1 != "asset") is_code[$5] }
   next
 }
 FILENAME ~ /list$/ { if (named($0) != "") listed[named($0)] = package(); next }
-{ path = named("/" substr($0, 35)); if (path != "" && !(path in diverted)) packed[path] = "package" FS package() FS "./" substr($0, 35) FS substr($0, 1, 32) }
+{ note_code("/" substr($0, 35)); path = named("/" substr($0, 35)); if (path != "" && !(path in diverted)) packed[path] = "package" FS package() FS "./" substr($0, 35) FS substr($0, 1, 32) }
 END {
   for (row = 1; row <= count; row++) {
     $0 = rows[row]
+    if (is_cache() && origin($3) in made && !has_source($3)) { print $0, "cache"; continue }
     if ($1 == "changed" && ($4 == "l" ? $3 in listed : !($3 in packed || $3 in copied || ($11 < $7 && ($3 in is_code || $3 in loaded || $3 in imaged || is_installed()))))) continue
     if ($1 == "deleted" && $4 == "l" && follow($3, $7) in deleted && !has_source(follow($3, $7))) print $0, "none"
     else if ($1 == "closed" && $4 == "f" && length($5) > 3 && $6 != $10) print $0, "none"
@@ -209,6 +216,7 @@ const CHECK_PACKAGES = `check_packages() {
   awk '${PATHS} FILENAME == "debs" { debs[$0]; next } $13 == "package" && !($14 in debs) { $13 = "backup" } 1' debs damaged
 }`
 
+/** The field for shrunk files is 2 for a cache. */
 const SUM_UP = `sum_up() {
   list_occupied >occupied
   awk '${PATHS}
@@ -218,7 +226,7 @@ const SUM_UP = `sum_up() {
       group = $1 FS $2; count[group]++; to[group] = $1 == "changed" && $4 == "l" ? $7 : $12
       if ($13 == "none" || ($1 == "moved" && $2 in occupied)) { lacking[group]++; is_lost[group] }
       if ($13 == "backup") { lacking[group]++; if ($8 >= written[group] + 0) written[group] = $8 }
-      if ($1 == "changed" && $4 == "f" && $11 < $7) has_shrunk[group] = 1
+      if ($1 == "changed" && $4 == "f" && $11 < $7) has_shrunk[group] = $13 == "cache" ? 2 : 1
       if ($13 != "program" && $4 != "d" && $14 != "") package[group] = $14
       if ($3 in loaded && length(units[group]) < 500) units[group] = units[group] loaded[$3]
       dated[group] = $1 == "moved" ? $12 : $1 == "deleted" ? above($2) "/" : $2
@@ -249,7 +257,7 @@ compare() {
   differ '' && : >images || return
   compare_containers
   sed -n 's,^mount \(/.\),\1,p' state "$first/state" "$newest/state" | grep -vx /run | cat - large >skipped
-  awk -F "$tab" '$2 == "d" && n++ < 5000 { print $1 }' fresh | each stat -c "%W$tab%n" >births
+  awk -F "$tab" '$2 != "d" { sub(/\/[^\/]*$/, "", $1) } !seen[$1]++ && n++ < 5000 { print $1 }' fresh | each stat -c "%W$tab%n" >births
   find_groups || return
   for one in "$newest" "$first"; do tar -xzf "$one/etc.tar.gz" -C copy; tar -xzf "$one/${KEYS_FILE}" -C copy; done
   find copy -type f -exec stat -c "%n$tab%s$tab%Y" {} + | cut -c 5- >copies

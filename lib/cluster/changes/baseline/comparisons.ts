@@ -24,7 +24,7 @@ export type Comparisons = {
 const REST_MS = { least: seconds(45), most: hours(1) }
 
 const GROUP =
-  /^differs\t(\d{1,11})\t(deleted|moved|closed|changed)\t([^\t\n]+)\t(\d{1,7})\t(\d{1,7})\t([01])\t([\w+.-]{0,80})[^\t\n]*\t([^\t\n]*)\t([^\t\n]*)\t(\d{0,11})$/gm
+  /^differs\t(\d{1,11})\t(deleted|moved|closed|changed)\t([^\t\n]+)\t(\d{1,7})\t(\d{1,7})\t([012])\t([\w+.-]{0,80})[^\t\n]*\t([^\t\n]*)\t([^\t\n]*)\t(\d{0,11})$/gm
 const STATE = new RegExp(`^(gone|new) (${STATE_KINDS.join('|')}) (.{1,200})$`, 'gm')
 
 /** A guest can write anything there. `at` is when the script has ended (ms). */
@@ -45,11 +45,23 @@ export const parseFileDifferences = (output: string, at: number): FileDifference
       count: Number(count),
       lacking: Number(lacking),
       former: written ? { writtenAt: toTime(written) ?? 0, seenAt } : undefined,
-      hasShrunk: hasShrunk === '1',
+      hasShrunk: hasShrunk !== '0',
+      isCache: hasShrunk === '2',
       package: name || undefined,
       loadedBy: [...new Set(units.match(/\S+/g))],
     }
   })
+}
+
+/** A container that was deleted has left no network, and one that was made again may only have other aliases. */
+const hasLeft = ({ isNew, text }: StateDifference, all: readonly StateDifference[]): boolean => {
+  const [name, network] = text.split(' ')
+  const isExplained = all.some(
+    (one) =>
+      one.kind === 'joined' &&
+      (one.isNew ? `${one.text} `.startsWith(`${name} ${network} `) : one.text === name),
+  )
+  return !isNew && !isExplained
 }
 
 export const parseComparison = (
@@ -64,7 +76,12 @@ export const parseComparison = (
     text,
   }))
   const networks = output.match(/(?<=^network )[\d.]{7,15}\/\d{1,2}(?= )/gm) ?? []
-  return { since, files: parseFileDifferences(output, at), state, networks }
+  return {
+    since,
+    files: parseFileDifferences(output, at),
+    state: state.filter((one) => one.kind !== 'joined' || hasLeft(one, state)),
+    networks,
+  }
 }
 
 export const toLine = ({ kind, text }: StateDifference): string => `${kind} ${text}`
@@ -81,9 +98,10 @@ export const isBlocking = ({ kind, isNew, text }: StateDifference): boolean =>
 const isAbridged = ({ kind, text }: StateDifference): boolean =>
   kind === 'rule' && text.includes(' lookup unspec ')
 
-/** A trial can take this line out of the running state. It switches a new unit off. */
+/** A trial can end this difference. It switches a new unit off, and connects a container to its network again. */
 export const isRemovable = (one: StateDifference): boolean =>
   (isBlocking(one) && !isAbridged(one)) ||
+  one.kind === 'joined' ||
   (one.kind === 'unit' && one.isNew && !isOfProxmox(one.text))
 
 /** Returns the last start that each of these services has proved, in seconds by the clock of their machine. */

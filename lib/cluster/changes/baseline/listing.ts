@@ -68,6 +68,14 @@ tidy_firewall() { sed -nE 's/ -m comment --comment ("([^"\\]|\\.)*"|[^ ]*)//; s/
 /** systemd enables a service by such a link, also an instance of a template. */
 export const LIST_UNITS = String.raw`list_units() { find /etc/systemd/system -path '*.wants/*.service' -printf 'unit %f\n'; }`
 
+/** Each container has a line with only its name, and one for each network with the options that connect it again. */
+const JOINED = [
+  '{{$name := slice .Name 1}}joined {{println $name}}{{range $network, $of := .NetworkSettings.Networks}}joined {{$name}} {{$network}}',
+  '{{range $of.Aliases}} --alias={{.}}{{end}}{{with $of.IPAMConfig}}{{with .IPv4Address}} --ip={{.}}{{end}}{{end}}{{println}}{{end}}',
+].join('')
+
+export const LIST_JOINED = `list_joined() { $limit docker ps -aq | xargs -r $limit docker container inspect --format '${JOINED}' | grep .; }`
+
 /** `list_state` prints `KIND TEXT`. Each kind is one of `STATE_KINDS`. */
 const LIST_STATE = `list_state() {
   {
@@ -80,13 +88,14 @@ const LIST_STATE = `list_state() {
     ${LIST_MOUNTS}
     awk -F : '{ print "user", $1, $3 }' /etc/passwd
     list_units
+    list_joined
   } | sed 's/ *$//' | sort -u
 }`
 
 /** A small build of BusyBox may lack a program, and all files would then seem lost. `each COMMAND` takes its arguments from lines. */
 export const LISTING = `exec 2>/dev/null
 set -f; umask 077; tab=$(printf '\\t')
-${[LIMIT, LIST_FILES, LIST_ROOT, TIDY_STATE, LIST_UNITS, LIST_STATE].join('\n')}
+${[LIMIT, LIST_FILES, LIST_ROOT, TIDY_STATE, LIST_UNITS, LIST_JOINED, LIST_STATE].join('\n')}
 can_list() { timeout 5 find / -maxdepth 0 -exec stat -c %Y {} + | grep -q . && comm /dev/null /dev/null; }
 each() { tr '\\n' '\\0' | xargs -0r "$@"; }
 list_baselines() { find . -maxdepth 1 -name '[0-9]*' | cut -c 3- | sort -n; }

@@ -30,6 +30,8 @@ export type FileDifference = {
   /** A backup may have all that is lacking: it was last written at `writtenAt`, and the baseline has seen it at `seenAt`. */
   former?: { writtenAt: number; seenAt: number } | undefined
   hasShrunk: boolean
+  /** Its program makes it again from unchanged code, so it is only set aside. */
+  isCache?: boolean
   package?: string | undefined
   /** These units ran code from it when the baseline was taken. */
   loadedBy: string[]
@@ -48,6 +50,7 @@ export const STATE_KINDS = [
   'read-only',
   'user',
   'unit',
+  'joined',
 ] as const
 
 /** A line of the running state that only the machine has, or only its baseline. */

@@ -47,7 +47,7 @@ const concerns = (text: string, { networks }: Comparison, { ports }: StateClues)
 }
 
 const fits = (one: StateDifference, comparison: Comparison, clues: StateClues): boolean => {
-  const { cause, flaw } = clues.diagnosis
+  const { cause, flaw, service } = clues.diagnosis
   const isCutOff = cause === 'blocked' || cause === 'dependency' || flaw?.kind === 'no-connection'
   const failsInside = cause === 'crashed' || flaw !== undefined
   switch (one.kind) {
@@ -75,6 +75,8 @@ const fits = (one: StateDifference, comparison: Comparison, clues: StateClues): 
       return one.isNew && failsInside
     case 'user':
       return !one.isNew && failsInside
+    case 'joined':
+      return one.text.split(' ')[0] === service?.name || (service?.kind === 'container' && isCutOff)
     case 'unit':
       return false
   }
@@ -96,6 +98,7 @@ const findUnitBehind = (
 
 /** The earlier kinds explain the later ones: a link that is down has lost its routes too. */
 const ORDER: readonly StateDifference['kind'][] = [
+  'joined',
   'link-down',
   'address',
   'loose-link',
@@ -132,6 +135,7 @@ const describe = ({ kind, isNew, text }: StateDifference): string => {
     'read-only': `${shown} is mounted read-only`,
     user: `there is no longer a user ${first} with the number ${second}`,
     unit: `${shown} is enabled`,
+    joined: `the container ${first} has left the network ${second}`,
   }
   return sentences[kind]
 }
@@ -139,7 +143,7 @@ const describe = ({ kind, isNew, text }: StateDifference): string => {
 export const describeStateDifferences = (differences: readonly StateDifference[]): string =>
   `Unlike when it worked, ${list(differences.map(describe))}.`
 
-/** Accounts lie in a file, so no boot brings one back, and an enabled unit makes its link again. */
+/** Accounts lie in a file, so no boot brings one back. An enabled unit makes its link again, and Docker remembers networks. */
 export const mayEndWithBoot = (differences: readonly StateDifference[]): boolean =>
   differences.some(({ kind }) => kind !== 'user') &&
-  !differences.some(({ kind }) => kind === 'unit')
+  !differences.some(({ kind }) => kind === 'unit' || kind === 'joined')

@@ -1,9 +1,10 @@
-/** The kind that removes what blocks traffic and what the baseline lacks: rules, routes, and the unit of a tunnel. */
+/** The kind that ends what blocks traffic in the running state: rules, routes, the unit of a tunnel, and a container off its network. */
 import { someOf } from '../../../base/format.ts'
 import { harmless, nameOf } from '../../../base/sanitize.ts'
 import { isRemovable, toLine } from '../../../cluster/changes/baseline/comparisons.ts'
-import { LIST_UNITS, TIDY_STATE } from '../../../cluster/changes/baseline/listing.ts'
+import { LIST_JOINED, LIST_UNITS, TIDY_STATE } from '../../../cluster/changes/baseline/listing.ts'
 import type { StateDifference } from '../../../cluster/changes/baseline/types.ts'
+import { LIMIT } from '../../../cluster/inside/script.ts'
 import { guestScript } from '../../../cluster/machine.ts'
 import { PRELUDE, runScript } from '../run.ts'
 import type { PlannedTrialPart, TrialKind, TrialRun } from '../types.ts'
@@ -11,13 +12,18 @@ import { compareNow, expireComparison } from './comparison.ts'
 
 /**
  * `find_lines` prints `KIND WORDS` for each line of the running state that is among `$wanted`. The words are enough
- * to make it again in its place, so a firewall rule has its table and its position.
+ * to make it again in its place, so a firewall rule has its table and its position. A line of a network counts while it is lacking.
  */
 const FIND_LINES = String.raw`${TIDY_STATE}
 ${LIST_UNITS}
+${LIMIT}
+${LIST_JOINED}
 is_wanted() { printf '%s\n' "$wanted" | grep -qxF -- "$1"; }
 find_lines() {
   list_units | sort -u | grep -xF -- "$wanted"
+  printf '%s\n' "$wanted" | grep '^joined ' | while read -r kind name network options; do
+    list_joined | cut -d ' ' -f 2,3 | grep -qxF -- "$name $network" || echo "$kind $name $network $options"
+  done
   ip -4 route show table all | while read -r line; do ! is_wanted "$(echo "$line" | tidy_routes)" || echo "route $line"; done
   ip -4 rule show | while read -r line; do ! is_wanted "$(echo "$line" | tidy_rules)" || echo "rule pref $line" | sed 's/:[[:space:]]*/ /'; done
   iptables-save | awk '/^[*]/ { table = $0 } /^-A/ { place[table $2]++ } /^-A.*(DROP|REJECT)/ { print table, place[table $2], $0 }' |
@@ -48,7 +54,9 @@ wanted=$(printf '%s\n' "$@")
 apply() {
   case $1-$2 in
     del-unit) systemctl disable --now -- "$3"; return ;;
-    add-unit) systemctl enable --now -- "$3"; return
+    add-unit) systemctl enable --now -- "$3"; return ;;
+    del-joined) set -- $3; name=$1 network=$2; shift 2; docker network connect "$@" -- "$network" "$name"; return ;;
+    add-joined) set -- $3; docker network disconnect -- "$2" "$1"; return
   esac
   [ "$2" = firewall ] || { ip -4 "$2" "$1" $3; return; }
   printf '%s\n' "$3" | awk -v verb="$1" '{ rule = $0; sub(/^[^ ]* [^ ]* -A [^ ]* /, "", rule)
@@ -92,6 +100,27 @@ const describeStop = (unit: string): Words => ({
   warnings: ['If it is a VPN, the traffic of this machine no longer goes through it.'],
 })
 
+const describeJoin = (joined: readonly StateDifference[]): Words => {
+  const steps = joined.map(({ text }) =>
+    text
+      .split(' ')
+      .slice(0, 2)
+      .map((one) => nameOf(one))
+      .join(' to the network '),
+  )
+  return {
+    title: `Reconnect ${someOf(steps)}`,
+    button: 'Reconnect',
+    summary: `Jarvis connects ${someOf(steps)} again, with the names that it had there. It changes no file.`,
+    warnings: ['If somebody has cut it off on purpose, it can be reached again afterwards.'],
+  }
+}
+
+const VERBS: Partial<Record<StateDifference['kind'], string>> = {
+  unit: 'disable',
+  joined: 'connect',
+}
+
 /** Its part has the lines of the running state. */
 export const rulesKind: TrialKind<string[]> = {
   async plan(request) {
@@ -101,18 +130,19 @@ export const rulesKind: TrialKind<string[]> = {
     const found = state.filter((one) => isRemovable(one) && rules.includes(toLine(one)))
     if (found.length === 0) return undefined
     const unit = found.find(({ kind }) => kind === 'unit')
+    const joined = found.filter(({ kind }) => kind === 'joined')
+    if (joined.length > 0 && joined.length < found.length) return undefined
+    const words = joined.length > 0 ? describeJoin(joined) : describeRemoval(found)
     return {
       part: found.map(toLine),
       starts: [],
-      calls: found.map(
-        ({ kind, text }) => `${kind === 'unit' ? 'disable' : 'remove'} ${quote(text)}`,
-      ),
-      ...(unit ? describeStop(nameOf(unit.text)) : describeRemoval(found)),
+      calls: found.map(({ kind, text }) => `${VERBS[kind] ?? 'remove'} ${quote(text)}`),
+      ...(unit ? describeStop(nameOf(unit.text)) : words),
     }
   },
   async keep(run, lines) {
     await apply('keep', run, lines)
-    return `What Jarvis has removed is listed in ${run.folder}/rules.`
+    return `What Jarvis has changed is listed in ${run.folder}/rules.`
   },
   change: (run, lines) => apply('remove', run, lines),
   undo: (run, lines) => apply('return', run, lines),

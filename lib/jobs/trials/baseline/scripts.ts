@@ -30,7 +30,7 @@ export const PACK_FORMER = `keep() (
 
 /** The shell's `read` skips empty fields between tabs, so these get a dash. */
 const BUILD = `build() {
-  awk -F "$tab" -v OFS="$tab" '$1 ~ /deleted|changed/ { for (i = 1; i <= 16; i++) if ($i == "") $i = "-"; print $3, $4, $5, $6, $7, $8, $13, $15, $16 }' chosen |
+  awk -F "$tab" -v OFS="$tab" '$1 ~ /deleted|changed/ && $13 != "cache" { for (i = 1; i <= 16; i++) if ($i == "") $i = "-"; print $3, $4, $5, $6, $7, $8, $13, $15, $16 }' chosen |
     while IFS=$tab read -r path type mode owner size time source member sum; do
       new=$folder/new$path
       [ -d "\${new%/*}" ] || mkdir -p "\${new%/*}"

@@ -47,7 +47,7 @@ const site = {
 const run = {
   site,
   guest: { label: 'pve', ref: { kind: 'node', node: 'pve' } },
-  folder: '/var/backups/job',
+  folder: '/var/backups/jarvis-kept/job',
   findBackups: async () => [],
 }
 const plan = (...differences: string[]) => baselineKind.plan({ ...run, differences })
@@ -119,6 +119,34 @@ for (const [damage, groups] of DAMAGES)
     for (const _ of [1, 2]) await baselineKind.undo(run, part)
     assert.is(describeDisk(), damaged)
   })
+
+test('a folder is moved also if its service has made all its files again, but not if it was only copied', () => {
+  sh('cp -a /srv/data /srv/data.old; echo >/srv/data/db')
+  assert.equal(listGroups(), [])
+  sh(`rm -r /srv/data; umask 022; mkdir -p /srv/data/old; for name in db old/a old/b; do echo >/srv/data/$name; done
+    chown -R 900:900 /srv/data`)
+  assert.equal(listGroups(), ['moved /srv/data /srv/data.old 3'])
+})
+
+test('a cut cache of unchanged code is set aside, and comes back with an Undo', async () => {
+  const cache = '/opt/shop/__pycache__/shop.cpython-313.pyc'
+  sh(
+    `mkdir /opt/shop/__pycache__ /opt/shop/data; seq 99 | tee ${cache} /opt/shop/__pycache__/other.pyc >/opt/shop/data/shop.db`,
+  )
+  take(50)
+  sh('truncate -s 9 /opt/shop/__pycache__/* /opt/shop/data/*')
+  const damaged = describeDisk()
+  assert.equal(listGroups(), [`changed ${cache} 1`])
+  const { part, summary } = await plan(cache)
+  assert.match(summary, `set aside ${cache}`)
+  await baselineKind.keep(run, part)
+  await baselineKind.change(run, part)
+  assert.is(sh('ls /opt/shop/__pycache__'), 'other.pyc\n')
+  await baselineKind.undo(run, part)
+  assert.is(describeDisk(), damaged)
+  root.install('2')
+  assert.equal(listGroups(), [])
+})
 
 test('what has no source is refused before the click, and a damaged package before the change', async () => {
   sh('rm /srv/data/db /etc/secret /opt/shop/shop')

@@ -1,6 +1,7 @@
 /** Which differences from the baseline become suspects, and which never do. */
 import * as assert from 'uvu/assert'
 import { hours } from '../../../../lib/base/clock.ts'
+import { parseComparison } from '../../../../lib/cluster/changes/baseline/comparisons.ts'
 import { joinDifferences } from '../../../../lib/incidents/diagnosis/suspects/differences.ts'
 import {
   describeStateDifferences,
@@ -255,6 +256,23 @@ test('a running state that has drifted offers the reboot, but never runs it unas
       outage: { checks: ['web'], diagnoses, mayReboot: true, since: 0, hasDrifted },
     }).when
   assert.equal([decide(false), decide(true)], ['never', 'click'])
+})
+
+test('a container has left its network only if it still exists, and has not merely got other aliases', () => {
+  const output = `gone joined db shop --alias=db
+gone joined old
+gone joined old shop
+gone joined web shop --alias=0a1b
+new joined web shop --alias=2c3d
+new joined fresh
+compared
+end
+`
+  const { state } = parseComparison(output, 0, NOW)
+  assert.is(
+    describeStateDifferences(state),
+    'Unlike when it worked, the container db has left the network shop.',
+  )
 })
 
 test.run()
