@@ -77,6 +77,12 @@ const renewBaseline = async (
     .map(([path]) => path)
     .filter((path) => path.startsWith('/etc/'))
     .slice(0, MOST_NEEDED)
+  const folders = services.flatMap((service) =>
+    listProvedStarts({ services: [service], lagMs }).flatMap((start) =>
+      service.roots.filter(({ scope }) => scope === 'top').map(({ path }) => `${path}\t${start}`),
+    ),
+  )
+  needed.push(...folders.slice(0, MOST_NEEDED))
   // A guest shows damage on its node only at its next start, as a service does.
   const ofGuests = (guest.kind === 'node' ? site.cluster.snapshot().guests : []).flatMap(
     ({ node, uptime }) => (node === guest.node && uptime ? Math.floor(at / 1000 - uptime) : []),

@@ -1,4 +1,4 @@
-/** Chooses the backup from which a difference can go back, if nothing in its machine has the former content. Pure. */
+/** Decides which differences can go back from a source that may lack their last write: a backup, or the copy in a baseline. Pure. */
 import { dirname, extname } from 'node:path'
 import { seconds } from '../../../base/clock.ts'
 import { isBelow } from '../../../base/sanitize.ts'
@@ -31,6 +31,23 @@ export const dropData = (
       !sites.some((place) => isBelow(path, place) || isBelow(place, path)) &&
       !written.some((file) => isAlike(file, path)),
   )
+}
+
+/** The copy of a file that its application has written since would lack that work, so it is no source. */
+export const withoutCopiedData = (
+  groups: readonly FileDifference[],
+  changes: Parameters<typeof dropData>[1],
+  machine: string,
+): FileDifference[] => {
+  const settings = dropData(
+    groups.filter(({ isBeside }) => isBeside),
+    changes,
+    machine,
+  )
+  return groups.flatMap((one) => {
+    if (!one.isBeside || settings.includes(one)) return one
+    return one.how === 'changed' ? [] : { ...one, lacking: one.count, former: undefined }
+  })
 }
 
 /** A file may be older than its arrival, and a deletion older than its time, so the backup nearest to the baseline is taken. */

@@ -75,7 +75,7 @@ END {
 
 /**
  * Adds `SOURCE ARCHIVE MEMBER SUM` to each row. A copy counts if it has the size and time that the baseline has.
- * So does a file of an image, which leaves out what an entrypoint or an application has written.
+ * Lost code comes from its kept program, also if it has a copy. A file of an image counts as a copy does, which leaves out what an entrypoint or an application has written.
  * Of a package, only its checksums tell what is right, because it may have been upgraded since.
  * Other files change while their application works, so only code that has shrunk counts as changed there.
  * A link is of no use without its file. A file that another user has owned may be his program, so it gets no bit setuid.
@@ -122,7 +122,7 @@ END {
     else if ($1 == "closed" && $4 == "f" && length($5) > 3 && $6 != $10) print $0, "none"
     else if ($1 == "moved" || $1 == "closed" || $4 != "f") print $0, "baseline", listed[$3]
     else if ($3 in packed) print $0, packed[$3]
-    else if ($3 in copied) print $0, "copy"
+    else if ($3 in copied && !($3 in program && ($1 == "deleted" || ($3 in is_code && $11 < $7)))) print $0, "copy"
     else if ($3 in imaged) print $0, "image", "", "${IMAGES_IN}" substr($3, ${CONTAINERS_IN.length + 1})
     else if ($3 in program) print $0, "program", program[$3], substr($3, 2)
     else print $0, is_installed() ? "backup" : "none"
@@ -216,7 +216,6 @@ const CHECK_PACKAGES = `check_packages() {
   awk '${PATHS} FILENAME == "debs" { debs[$0]; next } $13 == "package" && !($14 in debs) { $13 = "backup" } 1' debs damaged
 }`
 
-/** The field for shrunk files is 2 for a cache. */
 const SUM_UP = `sum_up() {
   list_occupied >occupied
   awk '${PATHS}
@@ -226,14 +225,15 @@ const SUM_UP = `sum_up() {
       group = $1 FS $2; count[group]++; to[group] = $1 == "changed" && $4 == "l" ? $7 : $12
       if ($13 == "none" || ($1 == "moved" && $2 in occupied)) { lacking[group]++; is_lost[group] }
       if ($13 == "backup") { lacking[group]++; if ($8 >= written[group] + 0) written[group] = $8 }
-      if ($1 == "changed" && $4 == "f" && $11 < $7) has_shrunk[group] = $13 == "cache" ? 2 : 1
+      if ($1 == "changed" && $4 == "f" && $11 < $7) has_shrunk[group] = 1
+      if ($13 == "cache" || ($13 == "copy" && index($3, "/etc/") != 1)) origin[group] = $13
       if ($13 != "program" && $4 != "d" && $14 != "") package[group] = $14
       if ($3 in loaded && length(units[group]) < 500) units[group] = units[group] loaded[$3]
       dated[group] = $1 == "moved" ? $12 : $1 == "deleted" ? above($2) "/" : $2
     }
     END {
       for (group in count)
-        print units[group] != "" ? 0 : lacking[group] ? 3 : group ~ /^deleted/ ? 2 : 1, dated[group], group, count[group], lacking[group] + 0, has_shrunk[group] + 0, package[group], units[group], to[group], (group in is_lost ? "" : written[group])
+        print units[group] != "" ? 0 : lacking[group] ? 3 : group ~ /^deleted/ ? 2 : 1, dated[group], group, count[group], lacking[group] + 0, has_shrunk[group] + 0, package[group], units[group], to[group], (group in is_lost ? "" : written[group]), origin[group]
     }' occupied loaded rows | sort | head -n ${MOST_GROUPS} | cut -f 2- >sums
   cut -f 1 sums | each stat -c "%n$tab%Z" >dates
   awk '${PATHS} FILENAME == "dates" { time[$1] = $2; next } { $1 = "differs" FS time[$1]; print }' dates sums

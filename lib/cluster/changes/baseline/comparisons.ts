@@ -24,7 +24,7 @@ export type Comparisons = {
 const REST_MS = { least: seconds(45), most: hours(1) }
 
 const GROUP =
-  /^differs\t(\d{1,11})\t(deleted|moved|closed|changed)\t([^\t\n]+)\t(\d{1,7})\t(\d{1,7})\t([012])\t([\w+.-]{0,80})[^\t\n]*\t([^\t\n]*)\t([^\t\n]*)\t(\d{0,11})$/gm
+  /^differs\t(\d{1,11})\t(deleted|moved|closed|changed)\t([^\t\n]+)\t(\d{1,7})\t(\d{1,7})\t([01])\t([\w+.-]{0,80})[^\t\n]*\t([^\t\n]*)\t([^\t\n]*)\t(\d{0,11})\t(cache|copy|)$/gm
 const STATE = new RegExp(`^(gone|new) (${STATE_KINDS.join('|')}) (.{1,200})$`, 'gm')
 
 /** A guest can write anything there. `at` is when the script has ended (ms). */
@@ -33,8 +33,20 @@ export const parseFileDifferences = (output: string, at: number): FileDifference
   const toTime = (time: string | undefined): number | undefined => clock(seconds(Number(time)))
   const seenAt = toTime(/^taken (\d{1,11})$/m.exec(output)?.[1]) ?? at
   return [...output.matchAll(GROUP)].flatMap((row) => {
-    const [, time, how, path = '', count, lacking, hasShrunk, name, units = '', to = '', written] =
-      row
+    const [
+      ,
+      time,
+      how,
+      path = '',
+      count,
+      lacking,
+      hasShrunk,
+      name,
+      units = '',
+      to = '',
+      written,
+      origin,
+    ] = row
     if (!isPlainPath(path) || (how === 'moved' && !isPlainPath(to))) return []
     return {
       how: how as FileDifference['how'],
@@ -45,8 +57,9 @@ export const parseFileDifferences = (output: string, at: number): FileDifference
       count: Number(count),
       lacking: Number(lacking),
       former: written ? { writtenAt: toTime(written) ?? 0, seenAt } : undefined,
-      hasShrunk: hasShrunk !== '0',
-      isCache: hasShrunk === '2',
+      hasShrunk: hasShrunk === '1',
+      isCache: origin === 'cache',
+      isBeside: origin === 'copy',
       package: name || undefined,
       loadedBy: [...new Set(units.match(/\S+/g))],
     }

@@ -2,7 +2,7 @@
 import { KEPT_IN } from '../types.ts'
 
 export const BASELINES_IN = `${KEPT_IN}/baselines`
-/** This archive of a baseline holds its private keys. */
+/** This archive of a baseline holds what needs the consent to copies: private keys, and files from the folders of services. */
 export const KEYS_FILE = 'keys.tar.gz'
 
 /** Of these files, only the lines of the system's lost accounts go back. */
@@ -32,6 +32,8 @@ export type FileDifference = {
   hasShrunk: boolean
   /** Its program makes it again from unchanged code, so it is only set aside. */
   isCache?: boolean
+  /** Its copy was taken from a folder of a service, where it may be a setting or data. */
+  isBeside?: boolean
   package?: string | undefined
   /** These units ran code from it when the baseline was taken. */
   loadedBy: string[]

@@ -88,7 +88,7 @@ const isUsed = (one: FileDifference, inquiry: DifferenceInquiry): boolean => {
   const mayBeUpgraded = one.how === 'deleted' && one.lacking > 0 && /\.so[.\d]*$/.test(one.path)
   if (one.loadedBy.includes(name)) return !mayBeUpgraded || rateNaming(one, inquiry) > 0
   // What an application deletes of its own data looks like any other loss.
-  if (!hasSource(one, inquiry) || mayBeUpgraded) return false
+  if (!hasSource(one, inquiry) || mayBeUpgraded || one.isBeside) return false
   if (splitPath(one.path).container) return true
   const needsDocker = kind === 'container' || name === 'docker.service'
   if (needsDocker && [...one.loadedBy, one.package ?? ''].some((word) => OF_DOCKER.test(word)))
@@ -99,8 +99,9 @@ const isUsed = (one: FileDifference, inquiry: DifferenceInquiry): boolean => {
 }
 
 /** Nobody means to lose a file that a package or a kept program needs, or the end of one. */
-const isLoss = ({ how, path, hasShrunk, lacking }: FileDifference): boolean =>
+const isLoss = ({ how, path, hasShrunk, lacking, isBeside }: FileDifference): boolean =>
   lacking === 0 &&
+  !isBeside &&
   (how === 'deleted' || hasShrunk || (how === 'changed' && ACCOUNT_FILES.includes(path)))
 
 const toChange = (
@@ -212,7 +213,7 @@ export const joinDifferences = (
       recorded.every((change) => !covers(one, change) || givesWay(change, one, inquiry)),
   )
   const isNamed = (one: FileDifference): boolean =>
-    rateNaming(one, inquiry) > 0 &&
+    rateNaming(one, inquiry) > (one.isBeside ? 1 : 0) &&
     (hasSource(one, inquiry) || inquiry.flaw?.kind.startsWith('missing') === true)
   const related = open.filter((one) => isNamed(one) || isUsed(one, inquiry))
   const kept = recorded.filter((change) => !related.some((one) => givesWay(change, one, inquiry)))

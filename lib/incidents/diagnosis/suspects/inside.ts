@@ -3,7 +3,11 @@
 import { minutes } from '../../../base/clock.ts'
 import { isKeyOf, keyOf, parseKey } from '../../../base/keys.ts'
 import { nameOf } from '../../../base/sanitize.ts'
-import { chooseBackup, dropData } from '../../../cluster/changes/baseline/backups.ts'
+import {
+  chooseBackup,
+  dropData,
+  withoutCopiedData,
+} from '../../../cluster/changes/baseline/backups.ts'
 import { findBindOf, toNodePath } from '../../../cluster/changes/bound-folders.ts'
 import { findArea, holdsNodeFile } from '../../../cluster/changes/node-files.ts'
 import type { ServiceState } from '../../../cluster/changes/services/types.ts'
@@ -217,7 +221,7 @@ export const listInsideSuspects = (problem: FailingProblem, scene: OutageScene):
       isOwnRepair: (change: TimeSpan) => scene.isOwnRepair?.(machine, change) === true,
     }
     const comparison = changes.surveyor?.comparisons.of(machine)
-    const differences = (comparison?.files ?? []).filter(
+    const differences = withoutCopiedData(comparison?.files ?? [], changes, machine).filter(
       ({ path }) => !isKeyOf('node', machine) || !holdsNodeFile(path),
     )
     const { points = [] } =

@@ -1,6 +1,10 @@
 /** The kind that puts groups of files back as the baseline of their machine has them. */
 import { count, dateTime, someOf } from '../../../base/format.ts'
-import { chooseBackup, dropData } from '../../../cluster/changes/baseline/backups.ts'
+import {
+  chooseBackup,
+  dropData,
+  withoutCopiedData,
+} from '../../../cluster/changes/baseline/backups.ts'
 import { parseFileDifferences } from '../../../cluster/changes/baseline/comparisons.ts'
 import {
   describePath,
@@ -92,7 +96,8 @@ const plan: TrialKind<BaselinePart>['plan'] = async (request) => {
   const { differences: paths, service } = request
   if (!paths) return undefined
   const { since, files } = await compareNow(request)
-  const groups = files.filter(({ path }) => paths.includes(path))
+  const asked = files.filter(({ path }) => paths.includes(path))
+  const groups = withoutCopiedData(asked, request.site.changes, machineKey(request.guest.ref))
   if (groups.length === 0) return undefined
   for (const { path, movedTo = path } of groups)
     for (const one of [path, movedTo]) requirePlainFile(request, one)

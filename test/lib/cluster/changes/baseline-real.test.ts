@@ -128,6 +128,23 @@ test('a folder is moved also if its service has made all its files again, but no
   assert.equal(listGroups(), ['moved /srv/data /srv/data.old 3'])
 })
 
+test('an edited setting of any name goes back, but nothing that was written since the start or that is private', async () => {
+  sh(`umask 022; mkdir /srv/till; cd /srv/till; echo sound | tee rules posts own .env.local >/dev/null; printf 'a\\0b' >index
+    chmod 600 own; touch -d '1 day ago' rules own index .env.local`)
+  needed = `/srv/till\t${Math.floor(Date.now() / 1000) - 3600}`
+  take(50)
+  sh('cd /srv/till; echo broken again | tee rules posts own index .env.local')
+  assert.equal(
+    compare()!.files.map(({ path, isBeside }) => [path, isBeside]),
+    [['/srv/till/rules', true]],
+  )
+  const { part } = await plan('/srv/till/rules')
+  await baselineKind.keep(run, part)
+  await baselineKind.change(run, part)
+  assert.is(sh('cat /srv/till/rules'), 'sound\n')
+  assert.is(sh(`gzip -dc ${BASELINES_IN}/*/etc.tar.gz | grep -ac srv/till`), '0\n')
+})
+
 test('a cut cache of unchanged code is set aside, and comes back with an Undo', async () => {
   const cache = '/opt/shop/__pycache__/shop.cpython-313.pyc'
   sh(

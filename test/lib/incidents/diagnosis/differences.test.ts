@@ -121,6 +121,14 @@ test('a recorded change stays unless it cannot go back, or is part of a moved fo
   assert.equal(listKinds(moved, true), ['difference'])
 })
 
+test('a file beside the code is a suspect only if the error names it', () => {
+  const rules = differ('changed', '/var/lib/shop/till.rules', { isBeside: true, hasShrunk: true })
+  assert.equal(join([rules], { failsInside: true, log: 'reading till.rules' }), [])
+  assert.equal(join([rules], { error: 'bad line in till.rules' }), [
+    'difference /var/lib/shop/till.rules 2 own',
+  ])
+})
+
 test('a lost account outranks the files that the error names, if the service has files of its number', () => {
   const state = [{ kind: 'user', isNew: false, text: 'shop 100' }]
   const rate = (uid) =>
