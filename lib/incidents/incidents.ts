@@ -19,7 +19,6 @@ import type { RecentUpdate } from '../cluster/state/past.ts'
 import { isAccepted } from './acknowledged.ts'
 import { findRepaired, listFailed, type MutableProblem } from './application-mutes.ts'
 import { type BackupFailures, createBackupFailures } from './backup-failures.ts'
-import type { BrokenReport } from './broken-reports.ts'
 import { isOutageInMaintenance } from './check-maintenance.ts'
 import { diagnosisOf } from './diagnosis/evidence/collect.ts'
 import { ownObjectOf } from './diagnosis/evidence/failing-checks.ts'
@@ -35,6 +34,7 @@ import { createKeptNotes, type KeptNotes } from './kept-notes.ts'
 import { createMerger } from './merger.ts'
 import { createMutes, type Mutes } from './mutes.ts'
 import { type StepOf, withKeptWords, withNextStep } from './next-step.ts'
+import { createOwnerAnswers, type OwnerAnswers } from './owner-answers.ts'
 import { listAwaitedChecks } from './problems/application.ts'
 import { findStoryEnd } from './problems/details/node-restart.ts'
 import { failedServiceOf } from './problems/failed-service.ts'
@@ -42,13 +42,7 @@ import { disksIn, type FullDisk } from './problems/full-disks.ts'
 import { lookForProblems, type NextStep, type Problem } from './problems/problems.ts'
 import type { FailedJob, OwnFailure, Scene } from './problems/types.ts'
 import { createRecorder } from './recorder.ts'
-import {
-  hasInterrupted,
-  isAboutData,
-  judgeRecoveredData,
-  suspectInterrupted,
-} from './recovered-data.ts'
-import { goesWith, mayBeRemoved } from './removal.ts'
+import { hasInterrupted, judgeRecoveredData, suspectInterrupted } from './recovered-data.ts'
 import { createRestartPolicies, type RestartPolicies } from './restart-policies.ts'
 import {
   createWatch,
@@ -69,7 +63,7 @@ import { createIncidentStore, type Incident, type IncidentStore } from './store.
 import { createThresholds, type ThresholdSettings } from './thresholds.ts'
 import { presentProblems, type Tracked, track } from './track.ts'
 
-export type Incidents = {
+export type Incidents = OwnerAnswers & {
   /** What is wrong now, the most urgent first, without what is muted, and without accepted advice. */
   problems(): readonly PresentProblem[]
   /** The same for one site, in its own names. */
@@ -100,23 +94,6 @@ export type Incidents = {
   blamedUpdates(): (RecentUpdate & { failsSince: number })[]
   /** Looks again now, for example after an action. */
   check(): void
-  /** A person acknowledges the incident, which ends its reminders. Returns false if it is over already. */
-  dismiss(id: number, by: string): boolean
-  /** A person says that the guest of the incident is meant to be off. Returns false for others. */
-  acceptOff(id: number, by: string): boolean
-  /** A person says that its object was removed on purpose. Returns false while Jarvis still sees that. */
-  acceptRemoval(id: number, by: string, said?: string): boolean
-  /**
-   * Somebody says that an application is broken, or still is. Returns its incident, which stays open until
-   * `reportWorking`. A new report that gets no incident is not kept.
-   */
-  reportBroken(site: SiteId, report: Omit<BrokenReport, 'at'>): Incident | undefined
-  /** Returns the incident, which stays open if a part is seen to fail. Undefined if nobody has reported the application. */
-  reportWorking(application: string, by: string): Incident | undefined
-  /** The open incident of an application that is reported as broken. */
-  findReported(application: string): Incident | undefined
-  /** Adds a line to the timeline. */
-  note(id: number, text: string, by: string): void
   setState: IncidentStore['setState']
   keptNotes: KeptNotes
   mutes: Mutes
@@ -463,41 +440,6 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   const runningToolsOf = ({ object, problem }: Incident): readonly string[] =>
     watchOf(object)?.tracked.get(problem)?.problem.step?.runningTools ?? []
 
-  const findReported: Incidents['findReported'] = (application) => {
-    const isReport = (problem: Problem): boolean =>
-      problem.kind === 'application.broken' && identityOf(problem).detail === application
-    const entry = present().all.find(
-      ({ problem }) => isReport(problem) || problem.parts?.some((one) => isReport(one.problem)),
-    )
-    return entry && active().get(entry.problem.id)
-  }
-  const note: Incidents['note'] = (id, text, by) =>
-    void store.log(id, { at: clock.now(), what: 'note', text, who: by })
-
-  const acceptRemoval: Incidents['acceptRemoval'] = (
-    id,
-    by,
-    said = 'it was removed on purpose',
-  ) => {
-    const incident = store.find(id)
-    const watch = incident && watchOf(incident.object)
-    if (!incident || !watch || !(mayBeRemoved(incident) || isAboutData(incident))) return false
-    const { object, detail = '' } = identityOf({ ...incident, id: incident.problem })
-    if (incident.kind === 'pool.missing') watch.pools.forget(parseKey(object).ref, detail)
-    if (incident.kind === 'storage.disk-lost') watch.ownDisks.forget(parseKey(object).ref)
-    if (incident.kind === 'application.broken') watch.reports.set(detail, undefined)
-    if (isAboutData(incident)) watch.diagnosis?.changes?.surveyor?.data.accept(object, detail)
-    const gone = [...active().values()].filter((one) => goesWith(one, incident))
-    // Nothing has recovered, so nobody is told that it is resolved.
-    recorder.endAll((one) => gone.includes(one), {
-      is: 'moot',
-      why: `${by} said that ${said}`,
-    })
-    for (const { problem } of gone) watch.tracked.delete(problem)
-    checkSite(watch)
-    return true
-  }
-
   const stopListening = [
     bus.on('cluster.polled', ({ site }) =>
       watches.filter(({ id }) => id === site).forEach(checkSite),
@@ -559,78 +501,15 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
         ),
       ),
     check,
-    dismiss(id, by) {
-      const incident = store.find(id)
-      if (!incident || incident.endedAt !== undefined) return false
-      // No reading would end it, and the next outage of its service would join it unheard.
-      if (isAboutData(incident)) return acceptRemoval(id, by, 'the data is as it should be')
-      db.tx(() => {
-        store.acknowledge(id, clock.now())
-        store.log(id, { at: clock.now(), what: 'state', text: 'dismissed', who: by })
-      })
-      reload(id)
-      bus.emit('incident.changed', { incident: id, target: incident.object, text: 'dismissed' })
-      return true
-    },
-    acceptOff(id, by) {
-      const object = store.find(id)?.object ?? ''
-      const watch = watchOf(object)
-      const { kind, ref } = parseKey(splitKey(object).key)
-      if (kind !== 'guest' || !watch?.ends.all().has(Number(ref))) return false
-      const phrase = [['leave', 'it off']] as const
-      store.logAction(id, clock.now(), by, { name: 'Leave it off', phrase, outcome: 'done' })
-      recorder.credit(id, {
-        is: 'action',
-        who: by,
-        actions: ['Leave it off'],
-        phrase,
-      })
-      watch.ends.accept(Number(ref), by)
-      // Nothing is left to watch, so it ends at once.
-      for (const down of ['guest.crashed', 'guest.stopped'])
-        watch.tracked.delete(`${down} ${object}`)
-      checkSite(watch)
-      return true
-    },
-    acceptRemoval,
-    reportBroken(site, { stillBrokenAfter, ...report }) {
-      const watch = watches.find(({ id }) => id === site)!
-      const known = watch.reports.find(report.application)
-      const open = findReported(report.application)
-      if (!known) watch.reports.set(report.application, { ...report, at: clock.now() })
-      else if (open && stillBrokenAfter && stillBrokenAfter !== known.stillBrokenAfter) {
-        watch.reports.set(report.application, { ...known, stillBrokenAfter })
-        note(open.id, 'It is still broken.', report.by)
-        store.setState(open.id, 'open')
-        reload(open.id)
-      }
-      checkSite(watch)
-      const incident = findReported(report.application)
-      if (!incident && !known) watch.reports.set(report.application, undefined)
-      if (incident?.state === 'dismissed') {
-        store.acknowledge(incident.id, undefined)
-        note(incident.id, 'It was reported again.', report.by)
-        reload(incident.id)
-      }
-      return findReported(report.application)
-    },
-    reportWorking(application, by) {
-      const open = findReported(application)
-      const watch = watches.find(({ reports }) => reports.find(application))
-      if (!watch) return undefined
-      watch.reports.set(application, undefined)
-      if (open) note(open.id, 'It works again.', by)
-      // The answer to the question after a step leaves the credit to that step.
-      const isAnswer = open && watch.tracked.get(open.problem)?.problem.step?.isQuestion
-      if (open?.kind === 'application.broken' && !isAnswer) {
-        const phrase = [['confirm', 'that it works again']] as const
-        recorder.credit(open.id, { is: 'action', who: by, actions: ['It works again'], phrase })
-      }
-      checkSite(watch)
-      return open
-    },
-    findReported,
-    note,
+    ...createOwnerAnswers({
+      ...options,
+      store,
+      recorder,
+      watches,
+      watchOf,
+      checkSite,
+      listPresent: () => present().all,
+    }),
     setState(id, state) {
       store.setState(id, state)
       reload(id)
