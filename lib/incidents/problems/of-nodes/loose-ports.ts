@@ -41,7 +41,7 @@ const LINE = /^(loose|no-bridge|pending) ((?:veth|tap)(\d{1,9})i\d{1,3}) ([\w.-]
 /** A guest that starts has a loose port for a moment, so a finding is read twice. */
 export const loosePorts = defineProbe<LoosePort[]>({
   name: 'loosePorts',
-  every: minutes(15),
+  every: minutes(30),
   readsLog: false,
   program: 'ip',
   lines: LINE,
