@@ -185,7 +185,9 @@ test.before(async (t) => {
 })
 test.after((t) => t.owner.close())
 
-const mostAlerts = ([, , fix]: Fault): number => (fix === 'itself' ? 2 : 3)
+/** A first button that has not helped is told too. */
+const mostAlerts = ([, , fix]: Fault): number =>
+  fix === 'itself' ? 2 : 2 + Math.max(1, decisionsFor(fix))
 
 const add = (fault: Fault, level: number, isProtected: boolean) => {
   const [name, target = '', fix] = fault

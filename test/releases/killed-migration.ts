@@ -1,14 +1,14 @@
 /** An update of Jarvis that dies right before its migrations are committed. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { statSync } from 'node:fs'
 import * as assert from 'uvu/assert'
 import { openDb } from '../../lib/base/db/db.ts'
 import { schemaVersion } from '../../lib/base/db/migrate.ts'
 import { root } from '../cli/driver.ts'
 
-/** The tiny cache forces the unfinished changes onto the disk. */
+/** The tiny cache forces the unfinished changes onto the disk. Only this process can see them there for sure, because any connection that closes later deletes the log. */
 const DIES_WHILE_MIGRATING = `
+import { statSync } from 'node:fs'
 import { openDb } from './lib/base/db/db.ts'
 import { migrate, readMigrations } from './lib/base/db/migrate.ts'
 const db = await openDb(process.argv[1])
@@ -18,7 +18,7 @@ const last = migrations.at(-1)
 const { step } = last
 last.step = () => {
   step?.(db)
-  process.kill(process.pid, 'SIGKILL')
+  if (statSync(process.argv[1] + '-wal').size > 0) process.kill(process.pid, 'SIGKILL')
 }
 migrate(db, migrations)`
 
@@ -39,7 +39,6 @@ export const killMigration = async (file: string): Promise<string> => {
   const child = spawn(process.execPath, args, { cwd: root, stdio: ['ignore', 'ignore', 'inherit'] })
   const [, signal] = await once(child, 'close')
   assert.is(signal, 'SIGKILL')
-  assert.ok(statSync(`${file}-wal`).size > 0)
   assert.is(await readAll(file), before)
   return before
 }

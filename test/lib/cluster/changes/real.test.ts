@@ -159,7 +159,7 @@ test('a restart during the outage does not clear the edits with which the servic
     }
     const suspects = listInsideSuspects(
       { kind: 'check.down', object: 'guest/100', outage },
-      { changes: t.changes, inside: () => inside, openOn: () => open },
+      { changes: t.changes, inside: () => inside, openOn: () => open, snapshot: { backups: [] } },
     )
     return { outage: { ...outage, suspects } }
   }
