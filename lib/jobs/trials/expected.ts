@@ -38,7 +38,10 @@ export const planStarts = async (
   blaming: readonly string[],
 ): Promise<{ starts: ServiceStart[]; expected: Goal }> => {
   const { site, guest, service, restart } = request
-  const how = request.script || request.rules ? 'none' : 'restart'
+  const inside = site.insideOf(machineKey(guest.ref))
+  // A network works again without a restart, but a service that has ended or loops needs a fresh start.
+  const hasFailed = service && inside && hasFailedIn(inside, service)
+  const how = request.script || (request.rules && !hasFailed) ? 'none' : 'restart'
   const wanted: ServiceStart[] = service ? [...ofKinds, { ...service, how }] : [...ofKinds]
   const owners = [...new Map(wanted.map(({ kind, name }) => [name, { kind, name }])).values()]
   const runs = await readRuns(request, owners)

@@ -129,7 +129,7 @@ const toPlan = (
   outages: readonly Outage[],
   isLook: boolean,
 ): Plan => {
-  const started = parts[0]?.kind === 'rules' ? [] : starts
+  const started = parts[0]?.kind === 'rules' ? starts.filter(({ how }) => how !== 'none') : starts
   const names = someOf([...new Set(started.map(({ name }) => name))], 6)
   const losses = parts.flatMap(({ goes }) => goes ?? [])
   const then = names
