@@ -6,8 +6,8 @@ import { isBlocking } from '../../../cluster/changes/baseline/comparisons.ts'
 import type { Comparison, StateDifference } from '../../../cluster/changes/baseline/types.ts'
 import type { Diagnosis } from '../record.ts'
 
-/** `ports` are those of the failed checks. `paths` are the service's own, and those that its error names. */
-export type StateClues = { diagnosis: Diagnosis; ports: number[]; paths: string[] }
+/** `ports` are those of the failed checks. `paths` are the service's own, and those that its error names. `parts` are the services of its application. */
+export type StateClues = { diagnosis: Diagnosis; ports: number[]; paths: string[]; parts: string[] }
 
 const NETWORK = /\b((?:\d{1,3}\.){3}\d{1,3})(?:\/(\d{1,2}))?/g
 
@@ -47,7 +47,7 @@ const concerns = (text: string, { networks }: Comparison, { ports }: StateClues)
 }
 
 const fits = (one: StateDifference, comparison: Comparison, clues: StateClues): boolean => {
-  const { cause, flaw, service } = clues.diagnosis
+  const { cause, flaw } = clues.diagnosis
   const isCutOff = cause === 'blocked' || cause === 'dependency' || flaw?.kind === 'no-connection'
   const failsInside = cause === 'crashed' || flaw !== undefined
   switch (one.kind) {
@@ -76,7 +76,7 @@ const fits = (one: StateDifference, comparison: Comparison, clues: StateClues): 
     case 'user':
       return !one.isNew && failsInside
     case 'joined':
-      return one.text.split(' ')[0] === service?.name || (service?.kind === 'container' && isCutOff)
+      return clues.parts.includes(one.text.split(' ')[0]!)
     case 'unit':
       return false
   }

@@ -1,6 +1,7 @@
 /** Adds to an outage how the running state of its machine differs from the baseline. Pure. */
 import { seconds } from '../../../base/clock.ts'
 import { isServiceOutage } from '../../../base/sentences/problem.ts'
+import { findByService } from '../../../cluster/applications/find.ts'
 import { isRemovable, toLine } from '../../../cluster/changes/baseline/comparisons.ts'
 import { findMachine } from '../../../cluster/state/machines.ts'
 import { isListedIn } from '../../diagnosis/evidence/groups.ts'
@@ -39,7 +40,9 @@ export const withRunningState = (problem: Problem, scene: Scene): Problem => {
   const ports = (scene.checks ?? [])
     .filter((one) => isListedIn(problem, one))
     .flatMap(({ check }) => check.port ?? [])
-  const clues = { diagnosis, ports, paths: paths.concat(diagnosis.flaw?.subject ?? []) }
+  const { services = [] } = findByService(scene.applicationsOf?.(object), diagnosis.service) ?? {}
+  const parts = services.map(({ name }) => name)
+  const clues = { diagnosis, ports, parts, paths: paths.concat(diagnosis.flaw?.subject ?? []) }
   const differences = selectStateDifferences(comparison, clues)
   if (differences.length === 0) return problem
   // What has come with a boot would come again with the next one.

@@ -62,7 +62,7 @@ const describeStep = (one: FileDifference): string => {
   const { how, movedTo = '', count: entries, lacking, package: name } = one
   const path = describePath(one.path)
   if (how === 'moved') return `move ${splitPath(movedTo).path} back to ${path}`
-  if (one.isCache) return `set aside ${path}, which its program makes again`
+  if (one.isCache) return `set aside the damaged cache ${path}`
   if (how === 'closed') return `give ${path} its former owner and mode`
   const below = entries > 1 ? ` with the ${count(entries - 1, 'entry', 'entries')} in it` : ''
   return `put back ${path}${below}${name && !lacking ? ` from the package ${name}` : ''}`

@@ -155,7 +155,7 @@ test('a cut cache of unchanged code is set aside, and comes back with an Undo', 
   const damaged = describeDisk()
   assert.equal(listGroups(), [`changed ${cache} 1`])
   const { part, summary } = await plan(cache)
-  assert.match(summary, `set aside ${cache}`)
+  assert.match(summary, `set aside the damaged cache ${cache}.`)
   await baselineKind.keep(run, part)
   await baselineKind.change(run, part)
   assert.is(sh('ls /opt/shop/__pycache__'), 'other.pyc\n')
