@@ -44,6 +44,7 @@ const SCRIPTS: Record<string, Record<string, Program>> = {
   },
   bench: {
     apps: program('looks into the guests of the test bed', 'bench/apps.ts'),
+    baseline: program('the comparison of 100,000 files with their baseline', 'bench/baseline.ts'),
     changes: program('the record of changes during a year', 'bench/changes/year.ts'),
     container: program('the container beside the bare server', 'bench/container.ts'),
     heavy: program('the server under extreme loads', 'bench/heavy/run.ts'),
