@@ -15,20 +15,15 @@ import type { Ssh } from '../ssh/ssh.ts'
 import { findMachine, listMachines, type MachineState, type Machines } from '../state/machines.ts'
 import { askAgent, hasReplied, readSigns } from './agent.ts'
 import { parseAgentLook } from './agent-look.ts'
-import { downUnitsOf, failedUnits, isByDesign, isFull, isMissed } from './faults.ts'
-import { isCoreInDoubt } from './home-assistant.ts'
+import { isByDesign } from './faults.ts'
 import { findSystem, lookInto } from './look.ts'
+import { listAiling, orderSuspects } from './looks/suspects.ts'
+import { needsLookSoon } from './looks/urgency.ts'
 import { createInsideMemory } from './memory.ts'
 import { isRefusal, type Obstacle } from './obstacles.ts'
-import { listDoubtful, listUnrecovered, markQuietFailures } from './quiet-failures.ts'
+import { listUnrecovered, markQuietFailures } from './quiet-failures.ts'
 import { followSigns, type Stillness } from './stillness.ts'
-import {
-  type GuestContainer,
-  type Inside,
-  type Insides,
-  LASTS_MS,
-  type ServiceOwner,
-} from './types.ts'
+import type { GuestContainer, Inside, Insides, ServiceOwner } from './types.ts'
 import { createUsageHistory } from './usage-history.ts'
 
 export type InsidesOptions = {
@@ -93,56 +88,6 @@ const canBeAsked = (guest: MachineState | undefined): guest is MachineState =>
 const hidesUptime = ({ kind, uptime }: MachineState): boolean =>
   kind === 'node' && uptime === undefined
 
-/** Those that are reported with their last log lines. What ended long ago is left in peace. */
-const failingContainersIn = (inside: Inside | undefined): ServiceOwner[] =>
-  (inside?.containers ?? [])
-    .filter((one) => one.isLooping || one.health === 'unhealthy' || isMissed(one))
-    .map(({ name }) => ({ kind: 'container', name }))
-
-const MOST_FAILED_UNITS = 3
-
-const listFailing = (inside: Inside | undefined, kind: Machine['kind']): ServiceOwner[] => [
-  ...failingContainersIn(inside),
-  ...(inside ? failedUnits(inside, kind) : [])
-    .slice(0, MOST_FAILED_UNITS)
-    .map(({ name }): ServiceOwner => ({ kind: 'unit', name })),
-]
-
-/** A look examines only its first few suspects, and the last ones that were requested are mere neighbours. */
-const orderSuspects = (
-  requested: readonly ServiceOwner[],
-  ailing: readonly ServiceOwner[],
-): ServiceOwner[] => [
-  ...requested.slice(0, MOST_FAILED_UNITS),
-  ...ailing.slice(0, MOST_FAILED_UNITS),
-  ...requested,
-  ...ailing,
-]
-
-const failuresIn = (inside: Inside | undefined): string =>
-  [
-    ...(inside ? downUnitsOf(inside) : []).map(({ name }) => name),
-    ...failingContainersIn(inside).map(({ name }) => name),
-    ...(inside?.missingMounts ?? []).map(({ path }) => path),
-    ...(inside?.frozen ?? []).map(({ name }) => name),
-    ...(inside?.silentShares ?? []),
-  ].join()
-
-/** A container counts as looping until it has run for a while. */
-const mayHaveRecovered = ({ containers = [] }: Inside): boolean =>
-  containers.some(({ isLooping, state }) => isLooping && state === 'running')
-
-/** The next looks tell whether a service that had failed lasts, and opens its ports. */
-const hasJustStarted = ({ at, examined }: Inside): boolean =>
-  (examined?.services ?? []).some(
-    ({ startedAt = 0, closedPorts = [] }) =>
-      at - startedAt < (closedPorts.length > 0 ? minutes(10) : LASTS_MS),
-  )
-
-/** That is critical, so somebody is about to make room and waits for the incident to end. */
-const hasFullFileSystem = ({ fileSystems = [] }: Inside): boolean =>
-  fileSystems.some(({ bytes, inodes }) => isFull(bytes) || isFull(inodes))
-
 const findGoneUnits = (before: Inside | undefined, now: Inside): Inside['lastActiveAt'] => {
   if (!before || !now.units || now.incomplete?.includes('units')) return before?.lastActiveAt
   const gone = new Map(before.lastActiveAt)
@@ -180,13 +125,8 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
     const key = machineKey(ref)
     // A slow guest may manage the look only without them.
     const isSlow = entry.obstacle === 'no-answer'
-    const listAiling = (inside: Inside | undefined): ServiceOwner[] => [
-      ...listFailing(inside, ref.kind),
-      ...(inside?.frozen ?? []),
-      ...(inside ? listDoubtful(inside, memory.serversOf(key), memory.unrecoveredOf(key)) : []),
-    ]
     const listSuspects = (inside: Inside | undefined): ServiceOwner[] =>
-      isSlow ? [] : orderSuspects(suspectsIn(key), listAiling(inside))
+      isSlow ? [] : orderSuspects(suspectsIn(key), listAiling(ref, inside, memory))
     const suspects = listSuspects(entry.last)
     // The second poll then finds the result, so that a look leaves three lines in the journal of a VM.
     const firstPollMs = Math.max((entry.tookMs ?? 0) / 2, FIRST_POLL_MS)
@@ -207,7 +147,7 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
     const found = await lookFor(suspects)
     const isNew = ({ name }: ServiceOwner): boolean => !suspects.some((one) => one.name === name)
     // The first alert about a failed service needs its log.
-    if (typeof found !== 'string' && !isSlow && listAiling(found).some(isNew)) {
+    if (typeof found !== 'string' && !isSlow && listAiling(ref, found, memory).some(isNew)) {
       const examined = await lookFor([...listSuspects(found), ...suspects])
       return typeof examined === 'string' ? found : examined
     }
@@ -256,12 +196,7 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
         key,
         listUnrecovered(inside).filter((one) => !isByDesign(one, guest.kind)),
       )
-      // A second look confirms what is new before it counts as a problem.
-      isSoon ||= failuresIn(inside) !== failuresIn(entry.last)
-      isSoon ||= mayHaveRecovered(inside) || hasJustStarted(inside) || hasFullFileSystem(inside)
-      isSoon ||= Boolean(inside.readOnlyMounts?.length)
-      // Only a look can end an outage of Home Assistant's Core.
-      isSoon ||= Boolean(inside.supervisor && (inside.examined || isCoreInDoubt(inside, at)))
+      isSoon ||= needsLookSoon(inside, entry.last, at)
       // The first alert of an outage waits for what has changed, and proposed checks for their applications' names.
       const isFirstSight = !entry.last && options.surveyor?.listRoots(key).length === 0
       if (!inside.examined && !isFirstSight) entry.last = inside
