@@ -100,6 +100,7 @@ const serviceIn = (
         hasFailedNeed: true,
       }),
       ...(/^UnitFileState=disabled$/m.test(block) && { isDisabled: true }),
+      ...(/^Finished=yes$/m.test(block) && { hasFinished: true }),
       ...(/^UnitFileState=masked/m.test(block) && { isMasked: true }),
       runningNeeds: listNeeds(block).flatMap(
         (line) => /^(\S{1,128}) active$/.exec(line)?.[1] ?? [],

@@ -93,7 +93,7 @@ const hasRunSince = ({ examined }: GuestUnit, now: ExaminedService): boolean =>
 const isStillHeld = (unit: GuestUnit, now: ExaminedService): boolean => {
   if (now.isMissing || now.isMasked) return false
   // systemd unloads the job of a timer that has succeeded, so no later look would see that run.
-  if (!unit.isHeldBack || (unit.end?.isOneShot && now.startsOnDemand))
+  if (!unit.isHeldBack || now.hasFinished || (unit.end?.isOneShot && now.startsOnDemand))
     return now.hasFailedNeed === true
   return !wasDisabled(unit, now) && !hasRunSince(unit, now)
 }

@@ -59,8 +59,11 @@ const OF_A_STOP = [
   '7ad2d189f7e94e70a38c781354912448',
 ]
 
-/** SD_MESSAGE_UNIT_STARTED, _STOPPED and _SUCCESS. systemd logs the first two for targets too. */
-const OF_A_RUN = ['39f53479d3a045ac8e11786248231fbf', ...OF_A_STOP.slice(1), UNIT_FAILED]
+/** SD_MESSAGE_UNIT_STARTED. Of a job, systemd logs it at the end. */
+const STARTED = '39f53479d3a045ac8e11786248231fbf'
+
+/** systemd logs a start and a stop for targets too. */
+const OF_A_RUN = [STARTED, ...OF_A_STOP.slice(1), UNIT_FAILED]
 
 /**
  * systemd forgets a disabled unit once it has ended, so only the journal tells whether it has run. A shutdown
@@ -73,11 +76,21 @@ const RAN_BEFORE_BOOT = `ran_before_boot() {
       /^Started/ { runs = 1; next } !down { runs = 0 } END { exit !runs }'
 }`
 
+/** SD_MESSAGE_UNIT_FAILED, which systemd also logs if a start ends at a unit that it requires. */
+const START_FAILED = 'be02cf6855d2428ba40df7e9d022f03d'
+
+/** A job without `RemainAfterExit` is inactive after its work, and systemd then unloads it with the times of that run. */
+const HAS_FINISHED = `has_finished() {
+  [ "$(printf '%s\\n' "$shown" | grep -cxE 'Type=oneshot|RemainAfterExit=no|ActiveState=inactive')" = 3 ] &&
+    $limit journalctl --quiet --no-pager --output=export --lines=1 _PID=1 ${[STARTED, START_FAILED, UNIT_FAILED].map((id) => `MESSAGE_ID=${id}`).join(' ')} "UNIT=$1" |
+    grep -aqx JOB_RESULT=done
+}`
+
 /** EXIT_EXEC of man systemd.exec, and the codes of a shell that cannot run a command. */
 const CANNOT_RUN = '203|126|127'
 
 const OF_SYSTEMD = `of_systemd() {
-  shown=$(TZ=UTC $limit systemctl show --property=LoadState,InactiveExitTimestamp,ExecMainStartTimestamp,Requires,BindsTo,ExecCondition,${OF_ITS_END.join()} -- "$1") || return
+  shown=$(TZ=UTC $limit systemctl show --property=LoadState,InactiveExitTimestamp,ExecMainStartTimestamp,Requires,BindsTo,ExecCondition,RemainAfterExit,${OF_ITS_END.join()} -- "$1") || return
   printf '%s\\n' "$shown" | grep -E '^(${OF_ITS_END.join('|')})='
   printf '%s\\n' "$shown" | sed -n 's/^LoadState=not-found$/missing/p; s/^LoadState=bad-setting$/invalid/p; s/^LoadState=error$/invalid/p; s/^.*Timestamp=[A-Za-z]* \\([0-9-]*\\) \\([0-9:]*\\) UTC$/started \\1T\\2Z/p'
   needs=$(printf '%s\\n' "$shown" | sed -n 's/^Requires=//p; s/^BindsTo=//p' | tr -d '"' | sed 's/\\\\\\\\/\\\\/g' | tr ' ' '\\n' | grep -E '[.](service|mount|device|socket)$' | head -n 20)
@@ -87,6 +100,7 @@ const OF_SYSTEMD = `of_systemd() {
   processes "/$1"
   printf '%s\\n' "$shown" | grep -qE '^ExecCondition=.* status=(${CANNOT_RUN})[^0-9]' && echo Skipped=yes
   printf '%s\\n' "$shown" | grep -qE '^UnitFileState=(disabled|static)$' && [ -z "$members" ] && ran_before_boot "$1" && echo RanBeforeBoot=yes
+  has_finished "$1" && echo Finished=yes
   [ -n "$members" ] || $limit journalctl --quiet --no-pager --boot --output=cat --lines=2 _PID=1 ${OF_A_STOP.map((id) => `MESSAGE_ID=${id}`).join(' ')} "UNIT=$1" |
     awk '/^Stopping/ { asked = 1 } { last = $0 } END { if (!asked && last ~ /(successfully|Succeeded)[.]$/) print "Unasked=yes" }'
   $limit journalctl --quiet --no-pager --output=short-unix --since=-6h --lines=20 _PID=1 MESSAGE_ID=${UNIT_FAILED} "UNIT=$1" |
@@ -117,7 +131,7 @@ const OF_DOCKER = `of_docker() {
   $limit docker container inspect --format '{{.State.Error}}' "$id" | log
 }`
 
-export const SERVICES = `${[PROCESSES, LOGS, RAN_BEFORE_BOOT, OF_SYSTEMD, OF_OPENRC, OF_DOCKER, INSTALLING, UPGRADES].join('\n')}
+export const SERVICES = `${[PROCESSES, LOGS, RAN_BEFORE_BOOT, HAS_FINISHED, OF_SYSTEMD, OF_OPENRC, OF_DOCKER, INSTALLING, UPGRADES].join('\n')}
 services() {
   date '+now %s'
   for file in /var/log/dpkg.log /var/log/dnf.rpm.log /lib/apk/db/installed; do

@@ -138,6 +138,8 @@ export type ExaminedService = ServiceOwner & {
   wasSignalled?: boolean
   /** A socket, a timer or D-Bus starts this unit, so it may end when it is idle. */
   startsOnDemand?: boolean
+  /** It is a job that does not stay active, and its last start has succeeded. */
+  hasFinished?: boolean
   /** The last look that found it well. */
   workedAt?: number | undefined
   /** Since when it has done no work although its clients wait, or a signal has stopped all its processes. */

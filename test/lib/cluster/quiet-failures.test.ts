@@ -38,6 +38,16 @@ test('only the job of a timer is no longer held once its need is back, because s
   )
 })
 
+test('a job without a timer is held until the journal shows that it has run', () => {
+  const finished = 'Finished=yes'
+  assert.equal(
+    [examine(), examine(finished), examine(finished, FAILED_NEED)].map((look) =>
+      isDown(failed, held, look),
+    ),
+    [true, false, true],
+  )
+})
+
 test('a unit that was stopped, or whose failure was cleared, has not failed', () => {
   assert.not.ok(isDown({}, held))
   assert.not.ok(isDown(failed, examine()))
