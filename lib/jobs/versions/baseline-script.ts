@@ -103,7 +103,7 @@ drop_keys() {
 
 /**
  * Takes `take`, the files that services need with line breaks between them, and the last proved start of each
- * service, in seconds. The first baseline after such a start stays, because a later one may hold damage that shows
+ * service, in seconds, and the results of `listUsers`. The first baseline after such a start stays, because a later one may hold damage that shows
  * only at the next start. `drop` deletes all baselines, and `drop-keys` takes none. Forbidden keys go first, because
  * that needs neither room nor a listing.
  * The timeout of BusyBox leaves a process behind for a moment, which must not inherit the lock.
@@ -117,17 +117,18 @@ has_room() { df -Pk . | awk 'NR == 2 && ($4 * 100 > $2 * ${KEEPS_FREE_PERCENT} |
 take() (
   exec 9<&-
   has_room && mkdir .half && cd .half && : >large && list_state >state && list_loaded >loaded && list_within_limits &&
-    sort -S 16M -T . -o listed listed && gzip -1 <listed >files.gz && list_containers && copy_etc && { sync -f . || :; }
+    printf '%s\\n' "$users" >users && sort -S 16M -T . -o listed listed && gzip -1 <listed >files.gz && list_containers && copy_etc && { sync -f . || :; }
 )
 if [ "$1" = drop ]; then drop_keys; rm -rf ${BASELINES_IN}; echo end; exit; fi
 verb=$1 needed=$2; shift 2
+users=$(printf '%s\\n' "$@" | grep "$tab") starts=$(printf '%s\\n' "$@" | grep -v "$tab")
 [ "$needed" != ${NO_KEYS} ] || drop_keys
 [ "$verb" = take ] || { echo end; exit; }
 can_list && mkdir -p ${BASELINES_IN} && cd -P ${BASELINES_IN} && exec 9<. && flock -n 9 || { echo end; exit; }
 rm -rf .half
 now=$(date +%s)
 if take && list_baselines | awk -v now="$now" '$1 >= now' | xargs -r rm -rf && mv .half "$now"; then
-  kept=$(for at; do first_since "$at"; done | sort -nu | head -n ${MOST_BASELINES - 1})
+  kept=$(for at in $starts; do first_since "$at"; done | sort -nu | head -n ${MOST_BASELINES - 1})
   list_baselines | grep -vxF -e "$now" -e "$kept" | xargs -r rm -rf
 fi
 rm -rf .half

@@ -3,6 +3,7 @@ import { hours, seconds } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
 import { someOf } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
+import { listUsers } from '../../cluster/changes/baseline/authors.ts'
 import { listProvedStarts } from '../../cluster/changes/baseline/comparisons.ts'
 import type { WorkingVersion } from '../../cluster/changes/working-version.ts'
 import { followRun, type Piece } from '../../cluster/detach.ts'
@@ -88,7 +89,8 @@ const renewBaseline = async (
     ({ node, uptime }) => (node === guest.node && uptime ? Math.floor(at / 1000 - uptime) : []),
   )
   const starts = [...listProvedStarts({ services, lagMs }), ...ofGuests]
-  const args = [verb, copies.isOn() ? needed.join('\n') : NO_KEYS, ...starts.map(String)]
+  const copied = copies.isOn() ? needed.join('\n') : NO_KEYS
+  const args = [verb, copied, ...starts.map(String), ...listUsers(services)]
   const call = { script: TAKE_BASELINE, args, signal, timeoutMs: seconds(TAKES_S) }
   const { stdout } = await runOn(site.ssh, guest, call)
   const known = versions.inspectionOf(key)!

@@ -35,19 +35,20 @@ export const dropData = (
   )
 }
 
-/** The copy of a file that its application has written since would lack that work, so it is no source. */
+/** It has shrunk after a rest, but its service may have done that, so it has no source. */
+export const isCutInDoubt = (one: FileDifference): boolean =>
+  one.how === 'changed' && one.lacking > 0 && !one.former && one.loadedBy.length === 0
+
+/** What an application has written is no difference. The copy of such a file would lack that work, so it is no source. */
 export const withoutCopiedData = (
   groups: readonly FileDifference[],
   changes: Parameters<typeof dropData>[1],
   machine: string,
 ): FileDifference[] => {
-  const settings = dropData(
-    groups.filter(({ isBeside }) => isBeside),
-    changes,
-    machine,
-  )
+  const doubtful = groups.filter((one) => one.isBeside || isCutInDoubt(one))
+  const settings = dropData(doubtful, changes, machine)
   return groups.flatMap((one) => {
-    if (!one.isBeside || settings.includes(one)) return one
+    if (!doubtful.includes(one) || settings.includes(one)) return one
     return one.how === 'changed' ? [] : { ...one, lacking: one.count, former: undefined }
   })
 }

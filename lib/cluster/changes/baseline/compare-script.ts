@@ -1,7 +1,7 @@
 /** The read-only script that compares a machine with its baseline. It works in memory, so a full disk does not stop it. */
 import { guestScript } from '../../machine.ts'
-import { CODE, OWN_SETTINGS, TREE } from '../programs/listing.ts'
 import { KEPT_IN } from '../types.ts'
+import { JUDGE_AUTHORS } from './authors.ts'
 import { CONTAINERS_IN, IMAGES_IN } from './containers.ts'
 import { LISTING, MOST_ENTRIES } from './listing.ts'
 import { JUDGE_MOUNTS } from './mounts.ts'
@@ -79,20 +79,16 @@ END {
  * Adds `SOURCE ARCHIVE MEMBER SUM` to each row. A copy counts if it has the size and time that the baseline has.
  * Lost code comes from its kept program, also if it has a copy. A file of an image counts as a copy does, which leaves out what an entrypoint or an application has written.
  * Of a package, only its checksums tell what is right, because it may have been upgraded since.
- * Other files change while their application works, so only code that has shrunk counts as changed there.
+ * Other files change while their application works, so they count as changed only if they have shrunk after a rest.
  * A link is of no use without its file. A file that another user has owned may be his program, so it gets no bit setuid.
  * A file in a folder of caches that is named after unchanged code beside that folder is made from it, and so needs no source.
- * A backup may lack the last write to a file, so it is the source only of code that is older than the start of the service.
+ * A backup may lack the last write to a file, so it is the source only of what was installed.
  */
 const FIND_SOURCES = String.raw`${PATHS}
+${JUDGE_AUTHORS}
 function named(path) { return path in wanted ? path : "/usr" path in wanted ? "/usr" path : "" }
 function package(  name) { name = FILENAME; sub(/.*\//, "", name); sub(/[.][a-z0-9]*$/, "", name); return name }
 function has_source(path) { return path in packed || path in copied || path in program || path in imaged }
-function is_installed(  name) {
-  if ($4 != "f" || $8 > since + 1 || container($3) != "" || top($3, data) != "" || $3 ~ /${OWN_SETTINGS}/) return 0
-  name = tolower($3)
-  return $3 in loaded || name ~ /${CODE}/ || $3 ~ /${TREE}/ || (name ~ /\/s?bin\/[^\/]*$/ && $5 ~ /[57]..$/)
-}
 function stem(path) { sub(/[.][^\/]*$/, "", path); return path }
 function origin(path) { return above(above(path)) stem(substr(path, length(above(path)) + 1)) }
 function note_code(path) { if (has_caches && stem(path) in cached && !(path in wanted)) made[stem(path)] }
@@ -102,7 +98,7 @@ function follow(link, target) {
   while (sub(/\/[^\/]*\/[.][.]\//, "/", target)) continue
   return target
 }
-FILENAME == "groups" { rows[++count] = $0; wanted[$3] = $7 FS $8; if ($1 == "deleted" && $4 == "f") deleted[$3]; if (is_cache()) cached[origin($3)] = has_caches = 1; next }
+FILENAME == "groups" { rows[++count] = $0; wanted[$3] = $7 FS $8; note_row(); if ($1 == "deleted" && $4 == "f") deleted[$3]; if (is_cache()) cached[origin($3)] = has_caches = 1; next }
 FILENAME == "loaded" { loaded[$2]; next }
 FILENAME ~ /diversions$/ { diverted[named($0)]; next }
 FILENAME == "copies" { if ($1 in wanted && wanted[$1] == $2 FS $3) copied[$1]; next }
@@ -119,7 +115,10 @@ END {
   for (row = 1; row <= count; row++) {
     $0 = rows[row]
     if (is_cache() && origin($3) in made && !has_source($3)) { print $0, "cache"; continue }
-    if ($1 == "changed" && ($4 == "l" ? $3 in listed : !($3 in packed || $3 in copied || ($11 < $7 && ($3 in is_code || $3 in loaded || $3 in imaged || is_installed()))))) continue
+    if ($1 == "changed" && ($4 == "l" ? $3 in listed : !($3 in packed || $3 in copied || ($11 < $7 && ($3 in is_code || $3 in loaded || $3 in imaged || is_installed()))))) {
+      if ($4 == "f" && $11 < $7 && has_rested()) print $0, "none"
+      continue
+    }
     if ($1 == "deleted" && $4 == "l" && follow($3, $7) in deleted && !has_source(follow($3, $7))) print $0, "none"
     else if ($1 == "closed" && $4 == "f" && length($5) > 3 && $6 != $10) print $0, "none"
     else if ($1 == "moved" || $1 == "closed" || $4 != "f") print $0, "baseline", listed[$3]
@@ -283,7 +282,8 @@ compare() {
   find copy -type f -exec stat -c "%n$tab%s$tab%Y" {} + | cut -c 5- >copies
   sources=$(find ${KEPT_IN}/versions -maxdepth 2 -name manifest
     find /var/lib/dpkg -maxdepth 1 -name diversions; find /var/lib/dpkg/info -name '*.list' -o -name '*.md5sums')
-  awk -v since="$1" '${FIND_SOURCES}' groups loaded copies images $sources >sourced || return
+  cat "$first/users" "$newest/users" >users
+  awk -v since="$1" -v newest="$newest" '${FIND_SOURCES}' groups loaded copies images $sources >sourced || return
   merge_accounts
   drop_sound >damaged && check_packages >rows && date '+now %s' && echo "taken $taken" && sum_up
 }`

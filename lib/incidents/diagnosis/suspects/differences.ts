@@ -3,6 +3,7 @@
 import { basename } from 'node:path'
 import { minutes } from '../../../base/clock.ts'
 import { isBelow } from '../../../base/sanitize.ts'
+import { isCutInDoubt } from '../../../cluster/changes/baseline/backups.ts'
 import { splitPath } from '../../../cluster/changes/baseline/containers.ts'
 import {
   ACCOUNT_FILES,
@@ -110,6 +111,12 @@ const rateNaming = (one: FileDifference, inquiry: DifferenceInquiry): number => 
 /** A file in a folder of a service may be a setting or data, unless it is code that has been lost. */
 const mayBeData = ({ isBeside, how, hasShrunk, path }: FileDifference): boolean =>
   isBeside === true && !(isCodeName(path) && (how === 'deleted' || hasShrunk))
+
+/** Its service may have written it, so it counts only within the program, and if the service cannot make sense of it. */
+const isUnreadable = (one: FileDifference, inquiry: DifferenceInquiry): boolean =>
+  ['bad-config', 'missing-program', 'other'].includes(inquiry.flaw?.kind ?? '') &&
+  Object.keys(inquiry.service.program?.places ?? {}).some((place) => isBelow(one.path, place)) &&
+  rateNaming(one, inquiry) > 1
 
 /** Every service reads the accounts, and the running state shows that they have gone with this folder. */
 const hasTakenAccounts = (
@@ -255,8 +262,10 @@ export const joinDifferences = (
       recorded.every((change) => !covers(one, change) || givesWay(change, one, inquiry)),
   )
   const isNamed = (one: FileDifference): boolean =>
-    rateNaming(one, inquiry) > (mayBeData(one) ? 1 : 0) &&
-    (hasSource(one, inquiry) || inquiry.flaw?.kind.startsWith('missing') === true)
+    isCutInDoubt(one)
+      ? isUnreadable(one, inquiry)
+      : rateNaming(one, inquiry) > (mayBeData(one) ? 1 : 0) &&
+        (hasSource(one, inquiry) || inquiry.flaw?.kind.startsWith('missing') === true)
   const related = open.filter((one) => isNamed(one) || isUsed(one, inquiry))
   const kept = recorded.filter((change) => !related.some((one) => givesWay(change, one, inquiry)))
   const found = [...kept, ...groupRelated(related, inquiry)]

@@ -1,5 +1,6 @@
 /** Puts files back from images and from backups, also with BusyBox, in a real shell with real overlays. */
 import * as assert from 'uvu/assert'
+import { listUsers } from '../../../../lib/cluster/changes/baseline/authors.ts'
 import { chooseBackup, dropData } from '../../../../lib/cluster/changes/baseline/backups.ts'
 import { guestScript } from '../../../../lib/cluster/machine.ts'
 import { compareNow } from '../../../../lib/jobs/trials/baseline/comparison.ts'
@@ -73,9 +74,9 @@ const undo = (part) =>
     parts: [{ kind: 'baseline', part }],
   })
 
-const take = (): void => {
+const take = (...users: string[]): void => {
   const script = TAKE_BASELINE.replace('\n', `\n/usr/bin/${MOUNT}\n`)
-  assert.is(sh(script, 'take', ''), 'exists\nend\n')
+  assert.is(sh(script, 'take', '', ...users), 'exists\nend\n')
 }
 const open = (programs: 'gnu' | 'busybox'): void => {
   root = openBaselineRoot(programs)
@@ -326,6 +327,42 @@ for (const programs of ['gnu', 'busybox'] as const)
     assert.is(describe(), sound)
     await undo(part)
     assert.is(describe(), damaged)
+  })
+
+for (const programs of ['gnu', 'busybox'] as const)
+  test(`with ${programs}, who can have written a cut file decides whether it is seen and has a source`, async () => {
+    open(programs)
+    const files = `till/share/words.lex till/data/config.php till/share/own.lex till/share/private.lex till/inbox/letter.lex
+      till/feeds/old.xml till/spool/a.job by-root/lib/words.lex by-root/posts/old.php both/words.lex stray/words.lex`
+    sh(`umask 022; mkdir -p /opt; cd /opt; for one in ${files.replace('\n', '')}; do mkdir -p "\${one%/*}"; seq 50 >$one; done
+      chown -R 900 till/share/own.lex till/spool; chown 900 till/inbox; chmod 640 till/share/private.lex
+      find . -exec touch -d '1 day ago' {} +; seq 50 | tee till/feeds/new.xml >by-root/posts/new.php; rm -r /var/backups/jarvis-kept`)
+    const toService = (uid: number, ...places: string[]) => ({
+      uid,
+      roots: places.map((path) => ({ scope: 'top', path })),
+    })
+    take(
+      ...listUsers([
+        toService(900, '/opt/till', '/opt/both'),
+        toService(0, '/opt/by-root', '/opt/both'),
+      ]),
+    )
+    sh('cd /opt; find . -type f -exec truncate -s 9 {} +; : >till/spool/lock')
+    assert.equal(
+      (await compareSinceStart())
+        .map(({ path, former }) => `${former ? 'backup' : 'seen'} ${path}`)
+        .sort(),
+      [
+        'backup /opt/till/data/config.php',
+        'backup /opt/till/share/words.lex',
+        'seen /opt/both/words.lex',
+        'seen /opt/by-root/lib/words.lex',
+        'seen /opt/stray/words.lex',
+        'seen /opt/till/inbox/letter.lex',
+        'seen /opt/till/share/own.lex',
+        'seen /opt/till/share/private.lex',
+      ],
+    )
   })
 
 test('a backup is no source of data, nor if it is older than the file or newer than its loss', async () => {

@@ -80,6 +80,22 @@ test('code that only a backup has goes back if the log names it, and is no guess
   assert.equal([list({}), list({ log: 'cannot load /usr/local/share/jars.rb' })], [[], [true]])
 })
 
+test('a cut file that its service may have written is named only within the program, and only if it cannot be read', () => {
+  const shop = { ...service, program: { places: { '/opt/shop': '' } } }
+  const name = (path: string, kind: string, error = `${path}: unexpected end`) =>
+    join([differ('changed', path, { hasShrunk: true, lacking: 1 })], {
+      service: shop,
+      flaw: { kind },
+      error,
+      failsInside: true,
+    })
+  assert.equal(name('/opt/shop/words.lex', 'other'), ['difference /opt/shop/words.lex 2 own'])
+  assert.equal(name('/opt/shop/words.lex', 'other', 'it has ended'), [])
+  assert.equal(name('/var/lib/shop/orders.json', 'other'), [])
+  for (const kind of ['denied', 'damaged-data', 'missing-file'])
+    assert.equal(name('/opt/shop/orders.json', kind), [], kind)
+})
+
 test('what is moved or closed in a volume is a suspect of its container, and a database names it by its end', () => {
   const db = { ...service, kind: 'container', name: 'db', volumes: ['/docker/db'] }
   const found = [differ('moved', '/docker/db/base/5'), differ('deleted', '/docker/db/empty')]
