@@ -62,18 +62,22 @@ on_node() {
   ssh -n -o BatchMode=yes -o ConnectTimeout=10 -o StrictHostKeyChecking=yes -o "HostKeyAlias=$1" \
     -o "UserKnownHostsFile=/etc/pve/nodes/$1/ssh_known_hosts" "root@$2" "${@:3}" 2>/dev/null 9>&-
 }
+# change_nodes FILE SCRIPT ADVICE: runs a script that changes this file on each node.
+change_nodes() {
+  local nodes name at
+  nodes=$(rows /cluster/status type name ip | awk '$1 == "node" { print $2, $3 }') || true
+  [[ -n $nodes ]] || say "  Proxmox does not list its nodes, so $1 changes only on $node."
+  while read -r name at; do
+    if [[ $name == "$node" ]]; then sh -c "$2"; else on_node "$name" "$at" "$2"; fi || say "  $1 on $name could not be changed. $3"
+  done <<<"${nodes:-$node}"
+}
 # authorize_spare [LINE]: replaces the line of this installation in the file that each node reads without pve-cluster.
 # The line that Jarvis writes there itself lacks the id, so it is known by the key in $former.
 authorize_spare() {
-  local keys=.ssh/authorized_keys2 edit nodes name at
+  local keys=.ssh/authorized_keys2 edit
   edit="cd && umask 077 && { [ ! -e $keys ] || sed -i --follow-symlinks -e '/ jarvis-$id\$/d' -e '\| ${former:-none} spare jarvis\$|d' -e '\$a\\' $keys; }"
   [[ $# == 0 ]] || edit+=" && echo '$1 jarvis-$id' >>$keys"
-  nodes=$(rows /cluster/status type name ip | awk '$1 == "node" { print $2, $3 }') || true
-  [[ -n $nodes ]] || say "  Proxmox does not list its nodes, so /root/$keys changes only on $node."
-  while read -r name at; do
-    if [[ $name == "$node" ]]; then sh -c "$edit"; else on_node "$name" "$at" "$edit"; fi ||
-      say "  /root/$keys on $name could not be changed. Delete any line there that ends in jarvis-$id or in \"spare jarvis\"."
-  done <<<"${nodes:-$node}"
+  change_nodes "/root/$keys" "$edit" "Delete any line there that ends in jarvis-$id or in \"spare jarvis\"."
 }
 # authorize [LINE]: does the same in the file that all nodes share, too.
 authorize() {
@@ -102,6 +106,23 @@ add_login() {
     perl -MJSON -0777 -ne 'print decode_json($_)->{value}')
   [[ $separated != 1 ]] || run pveum acl modify / --tokens "root@pam!setup-$id" --roles Administrator
 }
+
+HOOK=/etc/network/if-up.d/jarvis
+HOOK_PLAN="- Add $HOOK to each node. It reconnects the container of Jarvis after a restart of the network."
+# A bridge with a higher index than a port was made after it, and so has lost it. At a boot, no such port exists.
+RECONNECT='#!/bin/sh
+# Reconnects the container of Jarvis to a bridge that was made anew. install.sh --remove deletes this file.
+cd /sys/class/net || exit 0
+for port in veth[0-9]*i[0-9]*; do
+  [ -e "$port" ] && [ -e "$IFACE" ] && [ "$(cat "$IFACE/ifindex")" -gt "$(cat "$port/ifindex")" ] || continue
+  vmid=${port#veth}; vmid=${vmid%i*}
+  settings=$(timeout 5 sed "/^\[/q" "/etc/pve/lxc/$vmid.conf" 2>/dev/null) || continue
+  echo "$settings" | grep -q ^#jarvis-install= && echo "$settings" | grep "^net${port##*i}:" | grep -v link_down=1 |
+    tr ", " "\n\n" | grep -qxF "bridge=$IFACE" &&
+    LXC_NAME=$vmid timeout 30 /usr/share/lxc/lxcnetaddbr "$vmid" net up veth "$port"
+done
+exit 0'
+add_hook() { change_nodes "$HOOK" "echo $(base64 -w0 <<<"$RECONNECT") | base64 -d | install -m 755 /dev/stdin $HOOK" 'Run install.sh again when that node is back.'; }
 
 read_options() {
   package='' vmid='' hostname='' storage='' bridge='' vlan='' ip='' gateway='' template='' restore=''
@@ -135,7 +156,7 @@ read_options() {
     [[ -f $checkout/cli/build.ts ]] || wrong 'Name the package: a file from npm pack, or its URL. Or run the install.sh of a checkout.'
   fi
   [[ ! $update || ! $remove$hostname$storage$bridge$vlan$ip$template$restore$ha$evidence$copies$versions$away && $ssh ]] ||
-    wrong '--update changes only the program. It takes only a package, --vmid, --dry-run and --yes.'
+    wrong '--update keeps your settings. It takes only a package, --vmid, --dry-run and --yes.'
   [[ ! $remove || ! $package$hostname$storage$bridge$vlan$ip$template$restore$ha$evidence$copies$versions$away && $ssh ]] ||
     wrong '--remove deletes the whole container. It takes only --vmid, --dry-run and --yes.'
   [[ $ssh || ! $evidence ]] || wrong '--crash-evidence needs the SSH key, so it cannot be used with --no-ssh.'
@@ -369,6 +390,7 @@ install_jarvis() {
   if [[ $unfinished && ($away || $ssh && ! $yes$restore) ]]; then
     say '- Revert the edit or update by which an application fails, if you do not answer its alert within 15 minutes. Most reverts have Undo for a day.'
   fi
+  say "$HOOK_PLAN"
   if [[ $ha ]]; then
     say '- Put the container under HA.'
     [[ -e /etc/pve/corosync.conf ]] || say '  Warning: this node is in no cluster, so no other node can take over.'
@@ -397,6 +419,7 @@ install_jarvis() {
     install_program
     connect
   fi
+  add_hook
   if [[ $ha ]] && ! is_ha; then run ha-manager add "ct:$vmid" --state started; fi
   say 'Starting Jarvis'
   inside 'for _ in $(seq 30); do ip -4 route | grep -q ^default && break; sleep 1; done
@@ -415,19 +438,21 @@ update_jarvis() {
   ! grep -q "^#jarvis-install=$id unfinished" "$conf" || die "The installation in container $vmid is unfinished." 'Run install.sh without --update.'
   is_running || die "Container $vmid is not running. Nothing was changed." "Start it: pct start $vmid"
   say "The plan, on the node $node:" \
-    "- Update Jarvis in container $vmid from ${checkout:-the package}. It makes a backup, and goes back if the new version does not work."
+    "- Update Jarvis in container $vmid from ${checkout:-the package}. It makes a backup, and goes back if the new version does not work." "$HOOK_PLAN"
   [[ ! $dry ]] || exit 0
   ask 'Go on?' yes || die 'Nothing was changed.'
   deliver_package
   say 'Updating Jarvis'
   inside 'trap "rm -f /root/jarvis.tgz" EXIT; jarvis update /root/jarvis.tgz'
   cat "$log"
+  add_hook
 }
 
 remove_jarvis() {
-  local users=/etc/pve/user.cfg user role pool twins
+  local users=/etc/pve/user.cfg user role pool twins others
   [[ $(setting protection) != 1 ]] || die "Container $vmid is protected. Nothing was changed." "To allow it: pct set $vmid --protection 0"
   twins=$(grep -l "^#jarvis-install=$id" /etc/pve/nodes/*/lxc/*.conf | grep -cvxF "$conf") || true
+  others=$(grep -l '^#jarvis-install=' /etc/pve/nodes/*/lxc/*.conf | grep -cvxF "$conf") || true
   say "The plan, on the node $node:" \
     "- Delete container $vmid ($(setting hostname)), its snapshots, and its entries in HA, replication and backup jobs." \
     '  Lost with it: the accounts, settings, history, audit log and secrets of Jarvis, and the backups inside.'
@@ -435,6 +460,7 @@ remove_jarvis() {
     say "- Delete its tokens (jarvis-ROLE@pve!$id) and its lines in authorized_keys and authorized_keys2." \
       '- Delete the Proxmox users and roles of Jarvis and its empty pool, unless another Jarvis uses them.'
   fi
+  ((others)) || say "- Delete $HOOK on each node."
   say '  Environments and other guests stay.'
   [[ ! $dry ]] || exit 0
   ask 'Delete all this?' no || die 'Nothing was changed.'
@@ -459,6 +485,7 @@ remove_jarvis() {
       grep -q "^acl:.:/pool/$pool:" $users || run pveum pool delete "$pool" </dev/null
     done < <(sed -n 's/^pool:\([^:]*\):Jarvis%3A \(environments\|restore\):::$/\1/p' $users 2>/dev/null)
   fi
+  ((others)) || change_nodes "$HOOK" "rm -f $HOOK" 'Delete it there.'
   # Last, because its notes tell the next run what is left to do.
   run pct destroy "$vmid" --purge
   say 'Jarvis is removed.'

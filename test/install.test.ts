@@ -1,7 +1,7 @@
 /** What install.sh does without Proxmox. docs/tested.md lists what ran on a real node. */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { root, withFolder } from './cli/driver.ts'
 import { missing, skipping, suiteNeeding } from './support/requirements.ts'
@@ -32,7 +32,7 @@ const writePackages = (cwd: string) => {
 const WITHOUT_NODE = `
 source <(sed '$d' "$SCRIPT")
 read_options jarvis.tgz "$@"
-for name in choose check_version create is_running install_program authorize add_login drop_login \\
+for name in choose check_version create is_running install_program authorize add_hook add_login drop_login \\
   run rows setting ip ssh pveum perl openssl; do eval "$name() { :; }"; done
 inside() { say "inside: $*" && say 'restrict,pty ssh-ed25519 AAAA' http://jarvis:4000 >"$log"; }
 mkdir bridge
@@ -70,6 +70,34 @@ script('the spare line of the key is replaced and removed, and other keys stay',
     assert.match(keysAfter('rows() { false; }; authorize_spare "ssh-rsa NEW"'), 'NEW jarvis-x')
     writeFileSync(keys, 'ssh-rsa AAAA/own spare jarvis\nssh-rsa AAAA/other spare jarvis\n')
     assert.is(keysAfter('former=AAAA/own; authorize_spare'), 'ssh-rsa AAAA/other spare jarvis\n')
+  }),
+)
+
+script('after a restart of the network, the hook reconnects only the container of Jarvis', () =>
+  withFolder((cwd) => {
+    const write = (path: string, text: string): void => {
+      mkdirSync(dirname(join(cwd, path)), { recursive: true })
+      writeFileSync(join(cwd, path), `${text}\n`, { mode: 0o755 })
+    }
+    const card = 'name=eth0,bridge=vmbr0,type=veth'
+    write(
+      'etc/pve/lxc/100.conf',
+      `#jarvis-install=x\nnet0: ${card}\nnet1: bridge=vmbr01\nnet2: ${card},link_down=1`,
+    )
+    write('etc/pve/lxc/101.conf', `net0: ${card}\n[former]\n#jarvis-install=x`)
+    write('usr/share/lxc/lxcnetaddbr', '#!/bin/sh\necho "$LXC_NAME: $*"; exit 1')
+    const line = `source <(sed '$d' install.sh); node=pve HOOK=$ROOT/hook; rows() { echo node pve -; }
+      RECONNECT=$(sed -E "s,/(sys|etc|usr)/,$ROOT&,g" <<<"$RECONNECT"); add_hook; IFACE=vmbr0 $HOOK`
+    const runWithBridge = (index: number): string => {
+      write('sys/class/net/vmbr0/ifindex', `${index}`)
+      const env = { PATH: process.env.PATH, ROOT: cwd }
+      return execFileSync('bash', ['-c', line], { cwd: root, env, encoding: 'utf8' })
+    }
+    assert.is(runWithBridge(3), '')
+    for (const port of ['veth100i0', 'veth100i1', 'veth100i2', 'veth101i0', 'veth102i0'])
+      write(`sys/class/net/${port}/ifindex`, '5')
+    assert.is(runWithBridge(3), '')
+    assert.is(runWithBridge(12), '100: 100 net up veth veth100i0\n')
   }),
 )
 
