@@ -148,7 +148,7 @@ export const fileScripts: Record<string, GuestScript> = {
   'file-read': ([, path = ''], guest) =>
     lines('file 0 0 640', Buffer.from(read(guest, path) ?? '').toString('base64'), 'end'),
   'node-reload': () => lines('end'),
-  'revert-mounts'(paths, guest) {
+  'revert-mounts'([, ...paths], guest) {
     const { unmounted, hasShareServer } = insideOf(guest)
     if (paths[0] && !hasShareServer) return { ...lines(`refused mount-gone ${paths[0]}`), code: 1 }
     const fstab = read(guest, '/etc/fstab') ?? ''

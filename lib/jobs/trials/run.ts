@@ -37,6 +37,7 @@ const REFUSALS = {
   'rule-gone': 'Jarvis could not add a rule again. The rules are listed in {subject}.',
   'mount-stays': 'Jarvis could not take away the mount at {subject}.',
   'mount-gone': 'Jarvis could not mount {subject} again.',
+  'mount-busy': 'One of the mounts has failed, and Jarvis could not unmount {subject} again.',
   'mount-hides': '{subject} holds files that its mount would hide. Move them away first.',
   'own-file':
     '{subject} has been made again since its folder was moved, and replacing it could cut this node off.',

@@ -3,8 +3,10 @@ import * as assert from 'uvu/assert'
 import { writeFile } from '../../../lab/world/files.ts'
 import { insideOf } from '../../../lab/world/insides.ts'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
+import { paths } from '../../../lib/base/urls.ts'
 import { mountsKind } from '../../../lib/jobs/trials/files/mounts.ts'
 import { CHANGE } from '../../../lib/jobs/trials/types.ts'
+import { person } from '../../support/actions.ts'
 import { openChecked } from '../../support/checked-stage.ts'
 import { approveIn } from '../../support/people-on-stage.ts'
 import { stageSuite } from '../../support/stage.ts'
@@ -101,6 +103,17 @@ test('a move to another source is never taken back, because the former one may h
   assert.is(t.problem().outage, undefined)
 })
 
+test('a revert that is requested for such a move warns of that, also while the new source is mounted', async () => {
+  const t = await openWithShare()
+  t.save(MEDIA.replace('nas:', 'newnas:'))
+  await t.look()
+  const [{ id }] = t.stage.sites.home.changes.of('guest/303')
+  const args = { vmid: 303, changes: [id] }
+  await t.stage.tools.call({ tool: 'change_revert', args, caller: person })
+  const card = await t.alice.read(paths.approval(t.stage.safety.approvals.waiting()[0].id))
+  assert.match(card, 'mounted at /mnt/media. The former source may hold older data.')
+})
+
 test('a former line that has been mounted stays in the file if the trial fails afterwards', () => {
   const ask = (changed) =>
     mountsKind.whyStays({ step: { savedBy: (name) => (name === CHANGE ? changed : undefined) } }, [
@@ -108,6 +121,7 @@ test('a former line that has been mounted stays in the file if the trial fails a
     ])
   assert.match(ask({}), 'leaves the former line')
   assert.is(ask({ fault: 'The mount has failed.', error: 'The mount has failed.' }), undefined)
+  assert.match(ask({ fault: 'It is in use.', 'stays mounted': true }), 'leaves the former line')
 })
 
 test('a line that nothing has tried yet is mounted before its revert is offered', async () => {

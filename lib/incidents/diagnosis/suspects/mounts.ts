@@ -1,7 +1,12 @@
 /** Finds the edit of a guest's fstab with which a missing mount has never come up. Pure. */
 
 import { seconds } from '../../../base/clock.ts'
-import { describeMount, FSTAB, locateMount } from '../../../cluster/changes/fstab.ts'
+import {
+  describeMount,
+  FSTAB,
+  hasOtherSource,
+  locateMount,
+} from '../../../cluster/changes/fstab.ts'
 import { compareVersions } from '../../../cluster/changes/passages/passages.ts'
 import type { FileChange, FileVersion } from '../../../cluster/changes/types.ts'
 import { machineOf } from '../../../cluster/checks/define.ts'
@@ -56,8 +61,7 @@ export const listMountSuspects = (problem: FailingProblem, scene: OutageScene): 
 
   const { change, how, former } = first
   // The owner may have moved the data and mounted it by hand, and the former source then holds an older state.
-  const [oldSource, source] = [former, present].map((one) => describeMount(one, path).split(' ')[0])
-  if (oldSource && oldSource !== source) return []
+  if (hasOtherSource(former, present, path)) return []
 
   const hasOtherPassages = compareVersions(former, present).passages.length > 1
   const { uptime } = findMachine(scene.snapshot, machine) ?? {}

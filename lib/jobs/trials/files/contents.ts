@@ -25,6 +25,7 @@ import {
   type Present,
   warnOfManagers,
 } from './inspect.ts'
+import { warnOfFormerSources } from './mounts.ts'
 import { readBack } from './read-back.ts'
 import { KEEP_FILES, RETURN_FILES, WRITE_FILES } from './scripts.ts'
 
@@ -138,6 +139,7 @@ const plan: TrialKind<FileWrite[]>['plan'] = async (request) => {
       if (!faulty && subject.after?.id && from?.id !== subject.after.id)
         losses.push(`${path} has changed again since then, and that is reverted too.`)
     }
+    losses.push(...warnOfFormerSources(request, write))
     requireSameDatabases(request, subject, write)
     await requireDataInPlace(request, subject, write)
     writes.push(write)
