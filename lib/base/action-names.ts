@@ -56,7 +56,7 @@ const VERBS = `add:added adopt:adopted allow:allowed answer:answered back:backed
   enlarge:enlarged extend:extended find:found/finding force-stop:force-stopped forget:forgot/forgetting free:freed/freeing give:gave/giving
   go:went/going increase:increased install:installed keep:kept/keeping leave:left/leaving let:let/letting migrate:migrated mount:mounted pause:paused prepare:prepared
   prune:pruned put:put/putting read:read/reading reboot:rebooted reconnect:reconnected refresh:refreshed rehearse:rehearsed release:released
-  apply:applied/applying push:pushed remember:remembered remove:removed rename:renamed renew:renewed replace:replaced rescan:rescanned reset:reset/resetting
+  apply:applied/applying push:pushed remember:remembered remove:removed rename:renamed renew:renewed repeat:repeated replace:replaced rescan:rescanned reset:reset/resetting
   restart:restarted restore:restored resume:resumed revert:reverted roll:rolled run:ran/running save:saved
   scan:scanned send:sent/sending set:set/setting shut:shut/shutting start:started stop:stopped
   switch:switched take:took/taking test:tested thaw:thawed trim:trimmed try:tried/trying undo:undid/undoing

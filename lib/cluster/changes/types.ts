@@ -66,8 +66,15 @@ export type ProgramChange = PackageChange & {
 /** It happened between these times (ms). */
 export type TimeSpan = { earliest: number; latest: number }
 
-/** `reverted` has the ids of changes and the paths of differences that went back whole at this time (ms). */
-export type VainRevert = { at: number; reverted: readonly (number | string)[] }
+/**
+ * `reverted` has the ids of changes and the paths of differences that went back whole at this time (ms).
+ * `nextError` has the lines of another error, with which the service has failed until that revert was undone.
+ */
+export type VainRevert = {
+  at: number
+  reverted: readonly (number | string)[]
+  nextError?: readonly string[] | undefined
+}
 
 /** `at` in ms. */
 export type PastSnapshot = { name: string; at: number }

@@ -115,7 +115,9 @@ export type Suspect = {
   /** No other change has as much against it. */
   isCause?: boolean | undefined
   kind: Change['kind'] | 'update' | 'difference'
-  /** Only the baseline has shown it, so it has no `changes`. All `paths` go back together. */
+  /** The ids and paths of a revert that has led to another error, and was undone. This change may be the second fault. */
+  liesBehind?: readonly (number | string)[] | undefined
+  /** Only the baseline has shown these `paths`. They go back together, and with the `changes` that were made with them. */
   difference?:
     | (Pick<FileDifference, 'how' | 'movedTo'> & {
         paths: string[]

@@ -8,6 +8,7 @@ import { capitalised } from '../../base/format.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { isLineOfMount } from '../../cluster/changes/baseline/comparisons.ts'
 import { isInside, listDiagnoses, type Suspect } from '../diagnosis/record.ts'
+import { listParts } from '../diagnosis/suspects/together.ts'
 import { describePastCause, nameSmallestRevert, nameWayBack } from '../diagnosis/suspects/words.ts'
 import type { Finding } from '../problems/types.ts'
 import { type Repair, type RepairScene, toMachineArgs } from './repair.ts'
@@ -28,11 +29,17 @@ const nameRemoval = (lines: readonly string[]): Phrase => {
 const listWaysBack = (problem: Finding, scene: RepairScene): WayBack[] => {
   const [{ flaw, service, reason } = {}] = listDiagnoses(problem)
   const own = toMachineArgs(problem.object)
-  const toArgs = ([first, ...others]: readonly Suspect[]): WayBack['args'] => {
-    const { machine, packages, canRevert, difference, failedService } = first!
+  const toArgs = (
+    chosen: readonly Suspect[],
+    along: Suspect['liesBehind'] = [],
+  ): WayBack['args'] => {
+    const { machine, packages, canRevert, failedService } = chosen[0]!
     const args: WayBack['args'] = { ...toMachineArgs(machine) }
-    if (difference) args.differences = difference.paths
-    else args.changes = [first!, ...others].flatMap(({ changes }) => changes)
+    const ofChosen = chosen.flatMap((one) => [...one.changes, ...(one.difference?.paths ?? [])])
+    const parts = [...new Set([...along, ...ofChosen])]
+    const paths = parts.filter((one) => typeof one === 'string')
+    if (paths.length > 0) args.differences = paths
+    if (paths.length < parts.length) args.changes = parts.filter((one) => typeof one === 'number')
     if (packages) args.packages = packages
     // A look does not list the unit of a Docker that is still starting.
     if (service && machine === problem.object && reason !== 'no-docker') args.service = service.name
@@ -79,6 +86,19 @@ const listWaysBack = (problem: Finding, scene: RepairScene): WayBack[] => {
     )
   if (loaded.length > MOST_GUESSES && suspects[0]?.evidence === 'first-start')
     ways.unshift(revertTogether(loaded))
+  // Without the revert that has brought its error to light, the revert of a second fault would meet the first one.
+  // That revert may also have caused the error, so only the likeliest pair comes first, and only if no version is likelier.
+  const pairs = suspects
+    .filter(({ liesBehind }) => liesBehind)
+    .map(
+      (one): WayBack => ({
+        args: toArgs([one], one.liesBehind),
+        phrase: [...nameWayBack({ ...one, smallest: undefined }), ['repeat', 'the earlier revert']],
+      }),
+    )
+  const rival = suspects.find((one) => one.liesBehind || listParts(one).length === 0)
+  if (rival?.liesBehind) ways.unshift(pairs.shift()!)
+  ways.push(...pairs)
   const rules = problem.outage?.blockedBy ?? []
   if (rules.length > 0)
     ways.unshift({

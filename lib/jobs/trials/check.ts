@@ -4,8 +4,8 @@ import { seconds } from '../../base/clock.ts'
 import type { Goal } from '../judge/goal.ts'
 import { type Health, leaveOut, NOTHING, readChecks, readHealth } from '../judge/health.ts'
 import { awaitVerdict, chooseHold, PROVES_MS, type Verdict } from '../judge/verdict.ts'
-import { recall } from '../steps/step.ts'
-import { identifyErrors, keepNewError } from './new-error.ts'
+import { once, recall } from '../steps/step.ts'
+import { IS_OTHER, identifyErrors, keepNewError } from './new-error.ts'
 import { CONFIRMS_WITHIN_MS } from './node/guard.ts'
 import { readProgress } from './progress.ts'
 import { startFallen, toOwner } from './services.ts'
@@ -16,6 +16,13 @@ export const FORMER_ERRORS = 'former errors'
 
 export const hasKind = ({ parts }: TrialInput, ...kinds: string[]): boolean =>
   parts.some(({ kind }) => kinds.includes(kind))
+
+export const revertsOnlyFiles = ({ parts }: TrialInput): boolean =>
+  parts.every(({ kind }) => kind === 'baseline' || kind === 'files' || kind === 'permissions')
+
+/** With these changes, another error afterwards keeps the change in place. */
+export const mayGetFurther = (input: TrialInput): boolean =>
+  input.isNamed === true || hasKind(input, 'script')
 
 export const readFound = async (
   { site, step, guest }: TrialRun,
@@ -76,11 +83,12 @@ export const judgeTrial = async (
       chooseHold(goal),
       hasKind(input, 'versions', 'old-images', 'deleted', 'home-assistant') ? PROVES_MS : 0,
     ),
-    hasOtherError,
+    hasOtherError: mayGetFurther(input) ? hasOtherError : undefined,
     isImpatient: hasKind(input, 'guard') ? () => site.clock.monotonic() >= until : undefined,
     hasBooted: input.boots,
     hasNewDocker: starts.some(({ name }) => name === 'docker.service'),
   })
   if (verdict.is !== 'works') await keepNewError(run, goal, at)
+  if (verdict.is === 'broken' && revertsOnlyFiles(input)) await once(step, IS_OTHER, hasOtherError)
   return judgeData(run, verdict)
 }

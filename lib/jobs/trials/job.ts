@@ -19,7 +19,15 @@ import { memoryOf, once, recall, repeatable } from '../steps/step.ts'
 import type { Step } from '../steps/types.ts'
 import { defineJob, type JobKind, type JobStep } from '../types.ts'
 import type { UpdateServices } from '../updates/services.ts'
-import { FORMER_ERRORS, hasKind, judgeTrial, readFound, worksUnchanged } from './check.ts'
+import {
+  FORMER_ERRORS,
+  hasKind,
+  judgeTrial,
+  mayGetFurther,
+  readFound,
+  revertsOnlyFiles,
+  worksUnchanged,
+} from './check.ts'
 import { locateFolder } from './kept.ts'
 import { TRIAL_KINDS } from './kinds.ts'
 import { awaitLogs, identifyErrors } from './new-error.ts'
@@ -113,11 +121,11 @@ const fetch: Work = async (run, { lead, part }) => {
 }
 
 const keep: Work = async (run, input) => {
-  const { expected, isNamed, triesStart } = input
+  const { expected, triesStart } = input
   await requireSameGuest(run, input)
-  if (expected && (isNamed || hasKind(input, 'script')))
+  if (expected && (mayGetFurther(input) || revertsOnlyFiles(input)))
     await once(run.step, FORMER_ERRORS, async () => {
-      if (expected.isLocal || hasKind(input, 'script')) await awaitLogs(run, expected)
+      await awaitLogs(run, expected)
       return identifyErrors(run, expected)
     })
   if (

@@ -22,9 +22,10 @@ import { reinstallKind } from './versions/reinstall.ts'
 /** Stored jobs name these keys. A job keeps and changes in this order, and returns in reverse. */
 export const TRIAL_KINDS: Record<string, TrialKind<unknown>> = {
   guard: guardKind,
+  // It empties the folder of the job, so it keeps before the kinds that may share that folder.
+  baseline: baselineKind,
   files: filesKind,
   permissions: permissionsKind,
-  baseline: baselineKind,
   rules: rulesKind,
   lock: lockKind,
   edits: editsKind,

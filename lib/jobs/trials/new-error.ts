@@ -10,6 +10,7 @@ import { once } from '../steps/step.ts'
 import { CHECK, type TrialPlace, type TrialRun } from './types.ts'
 
 const NAME = 'new error'
+export const IS_OTHER = 'is another error'
 
 type Place = Pick<TrialPlace, 'site'> & { guest: Pick<TrialPlace['guest'], 'ref'> }
 
@@ -70,3 +71,9 @@ export const keepNewError = (run: TrialRun, goal: Goal, since: number): Promise<
 /** These lines come from a log, so they are not for viewers. */
 export const readNewError = (jobs: Pick<Jobs, 'saved'>, job: number): string[] =>
   (jobs.saved(job, CHECK) as Record<string, string[]> | undefined)?.[NAME] ?? []
+
+/** Returns those lines only if files have gone back, and the former error has given way to them. */
+export const readNextError = (jobs: Pick<Jobs, 'saved'>, job: number): string[] | undefined =>
+  (jobs.saved(job, CHECK) as Record<string, unknown> | undefined)?.[IS_OTHER]
+    ? readNewError(jobs, job)
+    : undefined

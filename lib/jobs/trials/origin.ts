@@ -45,12 +45,18 @@ export const isOwnRepair = (span: TimeSpan, jobs: readonly Job[]): boolean =>
   )
 
 /** `jobs` has the newest first. A change that has stayed may have removed what kept an earlier revert from helping. */
-export const listVainReverts = (jobs: readonly Job[]): VainRevert[] => {
+export const listVainReverts = (
+  jobs: readonly Job[],
+  readNextError?: (job: number) => string[] | undefined,
+): VainRevert[] => {
   const stayed = jobs.findIndex(({ state, code }) => state === 'done' || code === 'unsure')
-  return jobs.slice(0, stayed < 0 ? undefined : stayed).flatMap(({ input, code, startedAt }) => {
-    const { reverted = [] } = input as TrialInput
-    return reverted.length > 0 && code === 'persists' ? { at: startedAt, reverted } : []
-  })
+  return jobs
+    .slice(0, stayed < 0 ? undefined : stayed)
+    .flatMap(({ id, input, code, startedAt }) => {
+      const { reverted = [] } = input as TrialInput
+      if (reverted.length === 0 || code !== 'persists') return []
+      return { at: startedAt, reverted, nextError: readNextError?.(id) }
+    })
 }
 
 /** Returns a unit or container that a restart or an Undo starts, or undefined for any other job. */

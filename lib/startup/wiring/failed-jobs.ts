@@ -17,6 +17,7 @@ import { listFailing } from '../../incidents/other-application.ts'
 import type { FailedJob } from '../../incidents/problems/types.ts'
 import { inputOf } from '../../incidents/repairs/plan.ts'
 import { buttonOf } from '../../jobs/next-step.ts'
+import { readNextError } from '../../jobs/trials/new-error.ts'
 import { findRestarted, isOwnRepair, listVainReverts } from '../../jobs/trials/origin.ts'
 import { mayLackData } from '../../jobs/trials/script/record.ts'
 import { toolNamed } from '../../tools/registry.ts'
@@ -197,7 +198,8 @@ export const watchFailedJobs = (watched: Watched, onStop: OnStop): void => {
         .filter((job) => !awaitsOutage(watched, job))
         .map((job) => describe(watched, job)),
     isOwnRepair: (machine, change) => isOwnRepair(change, jobs.latestOn('change-revert', machine)),
-    listVainReverts: (machine) => listVainReverts(jobs.latestOn('change-revert', machine)),
+    listVainReverts: (machine) =>
+      listVainReverts(jobs.latestOn('change-revert', machine), (id) => readNextError(jobs, id)),
     mayLackData: (machine) => mayLackData(jobs, machine),
     isRepairing: (incident) =>
       jobs

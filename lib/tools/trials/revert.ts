@@ -109,8 +109,8 @@ export const changeRevert = defineActionTool({
       .refine(
         ({ differences, rules, changes, lock, undo, recreate, reinstall }) =>
           !(differences || rules) ||
-          !((differences && rules) || changes || lock || undo || recreate || reinstall),
-        'expected differences or rules with only service',
+          !((rules && (differences || changes)) || lock || undo || recreate || reinstall),
+        'expected rules with only service, and differences with only changes and service',
       )
       .refine(
         ({ changes, lock, undo }) => !undo || !(changes || lock),
@@ -129,9 +129,10 @@ export const changeRevert = defineActionTool({
       .refine(({ path, lines }) => path || !lines, 'expected path with lines'),
   key: (args) => keyOfArgs(args),
   async prepare(context, args, onBehalfOf): Promise<PreparedAction> {
-    const { vmid, changes: [change, ...more] = [], lock } = args
+    const { vmid, changes: [change, ...more] = [], lock, differences } = args
+    const isAlone = more.length === 0 && !lock && !differences
     const prepared: PreparedChange =
-      vmid && change && more.length === 0 && !lock && context.changes?.revertOf(vmid, change)
+      vmid && change && isAlone && context.changes?.revertOf(vmid, change)
         ? await prepareSettings(context, { vmid, change }, onBehalfOf)
         : await prepareChange(context, args, onBehalfOf)
     if (args.reinstall) return { ...prepared, minimum: INSTALLS }

@@ -1,10 +1,11 @@
 /** Clears the changes that the failure itself, or a revert, has shown to be innocent. Pure. */
 
-import type { FileChange } from '../../../cluster/changes/types.ts'
+import type { FileChange, VainRevert } from '../../../cluster/changes/types.ts'
 import { classifyLine, type Flaw } from '../errors/flaws.ts'
 import type { Suspect } from '../record.ts'
 import type { OutageScene } from '../scene.ts'
 import type { OpenChange, SuspectInquiry } from './inquiry.ts'
+import { listParts } from './together.ts'
 import type { Candidate, FailingProblem } from './types.ts'
 
 /** A service that finds its data damaged has read that data, unless one of its lines says that it was kept out. */
@@ -24,24 +25,28 @@ export const sparesOwner = (change: OpenChange, { changes }: SuspectInquiry): bo
     .filter(({ id }) => change.changes.includes(id))
     .every((one) => one.kind === 'files' && one.items.every(keepsOwnersRights))
 
-/** An older version may fail on data that its successor has converted, so only the revert of a file proves anything. */
-const listParts = ({ kind, changes, difference }: Suspect): readonly (number | string)[] =>
-  difference?.paths ?? (kind === 'files' ? changes : [])
+/** Lists the reverts in a machine that have not helped during this outage, the newest first. */
+export const listVain = (
+  machine: string,
+  { outage, id }: FailingProblem,
+  scene: OutageScene,
+): VainRevert[] => {
+  const since = outage?.since ?? scene.sinceOf?.(id)
+  if (since === undefined) return []
+  return (scene.listVainReverts?.(machine) ?? []).filter(({ at }) => at >= since)
+}
 
 /** Tells whether one revert of exactly these suspects has not helped during this outage. */
 const wasInVain = (
   suspects: readonly Suspect[],
-  { outage, id }: FailingProblem,
+  problem: FailingProblem,
   scene: OutageScene,
 ): boolean => {
   const parts = new Set(suspects.flatMap(listParts))
-  const since = outage?.since ?? scene.sinceOf?.(id)
-  if (parts.size === 0 || since === undefined) return false
-  return (scene.listVainReverts?.(suspects[0]!.machine) ?? []).some(
-    ({ at, reverted }) =>
-      at >= since &&
-      reverted.every((one) => parts.has(one)) &&
-      new Set(reverted).size === parts.size,
+  if (parts.size === 0) return false
+  return listVain(suspects[0]!.machine, problem, scene).some(
+    ({ reverted }) =>
+      reverted.every((one) => parts.has(one)) && new Set(reverted).size === parts.size,
   )
 }
 

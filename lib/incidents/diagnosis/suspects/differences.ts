@@ -3,6 +3,7 @@
 import { basename } from 'node:path'
 import { minutes } from '../../../base/clock.ts'
 import { isBelow } from '../../../base/sanitize.ts'
+import { isOfAccess } from '../../../cluster/changes/access-words.ts'
 import { isCutInDoubt } from '../../../cluster/changes/baseline/backups.ts'
 import { splitPath } from '../../../cluster/changes/baseline/containers.ts'
 import {
@@ -14,6 +15,7 @@ import {
 import { isCodeName } from '../../../cluster/changes/programs/listing.ts'
 import { isFileOf } from '../../../cluster/changes/services/compare.ts'
 import { isCleared, type OpenChange, ROUNDING_MS, type SuspectInquiry } from './inquiry.ts'
+import { MOST_TOGETHER } from './together.ts'
 
 /** `log` has what the service has logged since it last worked. It is only searched, and never shown. */
 export type DifferenceInquiry = SuspectInquiry & {
@@ -180,8 +182,6 @@ const toChange = (
   }
 }
 
-const MOST_TOGETHER = 50
-
 const isLossOfImage = (one: FileDifference): boolean =>
   splitPath(one.path).container !== undefined && isLoss(one)
 
@@ -207,6 +207,20 @@ const groupRelated = (related: readonly FileDifference[], inquiry: DifferenceInq
   }
   return groups.map(({ all, naming }) => toChange(all, naming, true, hasSource(all[0]!, inquiry)))
 }
+
+/** An error names only the first closed path, and Jarvis cannot know all that a service opens. What guards access needs evidence of its own. */
+const wasClosedWith = (
+  one: FileDifference,
+  known: readonly FileDifference[],
+  recorded: readonly OpenChange[],
+): boolean =>
+  one.how === 'closed' &&
+  one.lacking === 0 &&
+  !isOfAccess(one.path) &&
+  [
+    ...known.filter(({ how }) => how === 'closed'),
+    ...recorded.filter(({ how, naming }) => how === 'permissions' && naming > 0),
+  ].some(({ at }) => Math.abs(at - one.at) <= ROUNDING_MS)
 
 /** An edit of a file says nothing about the permissions of the folders above it. */
 const covers = (
@@ -266,7 +280,8 @@ export const joinDifferences = (
       ? isUnreadable(one, inquiry)
       : rateNaming(one, inquiry) > (mayBeData(one) ? 1 : 0) &&
         (hasSource(one, inquiry) || inquiry.flaw?.kind.startsWith('missing') === true)
-  const related = open.filter((one) => isNamed(one) || isUsed(one, inquiry))
+  const known = open.filter((one) => isNamed(one) || isUsed(one, inquiry))
+  const related = open.filter((one) => known.includes(one) || wasClosedWith(one, known, recorded))
   const kept = recorded.filter((change) => !related.some((one) => givesWay(change, one, inquiry)))
   const found = [...kept, ...groupRelated(related, inquiry)]
   // Jarvis cannot know all that a service opens, so the other losses are suspects if it fails and nothing else has changed.

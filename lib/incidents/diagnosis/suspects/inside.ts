@@ -17,7 +17,7 @@ import { machineOf } from '../../../cluster/checks/define.ts'
 import type { ExaminedService, Inside, ServiceOwner } from '../../../cluster/inside/types.ts'
 import { findGuest } from '../../../cluster/state/find-guest.ts'
 import { isMachineKey } from '../../../cluster/state/machines.ts'
-import { findError } from '../errors/decisive-line.ts'
+import { findError, type ServiceError } from '../errors/decisive-line.ts'
 import type { Flaw } from '../errors/flaws.ts'
 import { isListedIn } from '../evidence/groups.ts'
 import { listNeedStates } from '../evidence/need-states.ts'
@@ -26,12 +26,14 @@ import { listNeeded } from '../needs.ts'
 import { meaningOf } from '../reasons.ts'
 import { type Diagnosis, listDiagnoses, listSuspects, type Suspect } from '../record.ts'
 import type { OutageScene } from '../scene.ts'
-import { hasReadItsData, sparesOwner } from './cleared.ts'
+import { hasReadItsData, listVain, sparesOwner } from './cleared.ts'
 import { joinDifferences } from './differences.ts'
 import { findNewPort, judgeEffect } from './effect.ts'
 import { type OpenChange, ROUNDING_MS } from './inquiry.ts'
 import { isNewKernel } from './node.ts'
 import { listOpenChanges } from './open-changes.ts'
+import { compareSuspects } from './rank.ts'
+import { canFollow, findFurthest, joinClosed, toNextError } from './together.ts'
 import type { Candidate, FailingProblem } from './types.ts'
 
 /** `isOfNeed`: the change belongs to a service that the failing one needs. */
@@ -175,7 +177,12 @@ const listStates = (machine: string, { snapshot, changes }: OutageScene): { at: 
   ]
 }
 
-export const listInsideSuspects = (problem: FailingProblem, scene: OutageScene): Candidate[] => {
+/** `nextError` takes the place of the present error. */
+const listCandidates = (
+  problem: FailingProblem,
+  scene: OutageScene,
+  nextError?: ServiceError,
+): Candidate[] => {
   const { outage } = problem
   const [diagnosis] = outage?.diagnoses ?? []
   const { changes } = scene
@@ -183,13 +190,14 @@ export const listInsideSuspects = (problem: FailingProblem, scene: OutageScene):
   const inside = scene.inside?.(problem.object)
   if (!inside?.fileDigest || isExplained(diagnosis)) return []
 
-  const { service, flaw } = diagnosis
+  const { service } = diagnosis
+  const { flaw } = nextError ?? diagnosis
   const examined = examinedIn(inside, service)
   const since = outage.since ?? scene.sinceOf?.(problem.id) ?? scene.now
   const passedAt = findPassedAt(problem, scene)
   const source = diagnosis.errorIn ?? { machine: problem.object, service }
   const look = scene.inside?.(source.machine)
-  const error = findError(examinedIn(look, source.service), look, outage.passedAt)
+  const error = nextError ?? findError(examinedIn(look, source.service), look, outage.passedAt)
   const state = scene.checks?.find((one) => isListedIn(problem, one))
   const needs = state ? listNeedStates(state, scene).filter(({ tie }) => tie !== 'beside') : []
   const involved = [
@@ -292,5 +300,20 @@ export const listInsideSuspects = (problem: FailingProblem, scene: OutageScene):
   }
   return weighChanges(candidates, { since, flaw, failedLoadAt }, observe).map((one) =>
     isKeyOf('node', one.machine) ? { ...one, isOfService: true } : nameOnNode(one, scene),
+  )
+}
+
+/** A revert that has led to another error was undone, so only its job still has the error that names the second fault. */
+export const listInsideSuspects = (problem: FailingProblem, scene: OutageScene): Candidate[] => {
+  const furthest = findFurthest(listVain(problem.object, problem, scene))
+  const present = listCandidates(problem, scene)
+  if (!furthest) return joinClosed(present.sort(compareSuspects))
+  const follows = (one: Candidate): boolean =>
+    one.machine === problem.object && canFollow(one, furthest)
+  const named = listCandidates(problem, scene, toNextError(furthest)).filter(
+    (one) => one.evidence === 'named' && follows(one),
+  )
+  return joinClosed([...present, ...named].sort(compareSuspects)).map((one) =>
+    follows(one) ? { ...one, liesBehind: furthest.reverted } : one,
   )
 }

@@ -24,7 +24,7 @@ const rankKind = ({ kind, machine, evidence }: Suspect): number => {
 /** The removal of a package deletes files too, so it comes before those files. */
 export const isRemoval = ({ kind, after }: Suspect): boolean => kind === 'packages' && !after
 
-const compare = (a: Candidate, b: Candidate): number =>
+export const compareSuspects = (a: Candidate, b: Candidate): number =>
   ORDER.indexOf(a.evidence) - ORDER.indexOf(b.evidence) ||
   rankKind(a) - rankKind(b) ||
   (b.naming ?? 0) - (a.naming ?? 0) ||
@@ -45,7 +45,7 @@ const identify = ({ changes, subject }: Suspect): number | string => changes[0] 
 export const rankSuspects = (candidates: readonly Candidate[]): Suspect[] => {
   // Several services of an outage may share one change.
   const ranked = candidates
-    .toSorted(compare)
+    .toSorted(compareSuspects)
     .filter(
       (one, _, all) =>
         !isInside(one) || one === all.find((other) => identify(other) === identify(one)),

@@ -32,18 +32,20 @@ const describeSetting = ({ key, before, after }: SettingChange): string => {
   return `its ${setting} was changed from ${gone.join(',')} to ${come.join(',')}`
 }
 
+const nameWithOthers = (name: string, paths: readonly unknown[]): string =>
+  paths.length > 1 ? `${name} and ${count(paths.length - 1, 'other file')}` : name
+
 const describeDifference = (
   path: string,
   { how, movedTo, paths, container }: NonNullable<Suspect['difference']>,
+  changes: Suspect['changes'],
 ): string => {
   const subject = container ? `${path} in the container ${container}` : path
-  if (paths.length > 1 && how !== 'closed') return `${nameWithOthers(subject, paths)} were ${how}`
-  if (how === 'closed') return `the permissions of ${nameWithOthers(subject, paths)} were changed`
+  const all = nameWithOthers(subject, [...changes, ...paths])
+  if (how === 'closed') return `the permissions of ${all} were changed`
+  if (paths.length > 1) return `${all} were ${how}`
   return how === 'moved' ? `${subject} was moved to ${movedTo}` : `${subject} was ${how}`
 }
-
-const nameWithOthers = (name: string, paths: readonly string[]): string =>
-  paths.length > 1 ? `${name} and ${count(paths.length - 1, 'other file')}` : name
 
 const describeChange = ({
   kind,
@@ -56,11 +58,13 @@ const describeChange = ({
   update,
   isLostFolder,
   difference,
+  changes,
 }: Suspect): string => {
-  if (difference) return describeDifference(subject, difference)
+  if (difference) return describeDifference(subject, difference, changes)
   if (update) return `${update.label} got an update of ${subject}`
   if (settings) return harmless(list(settings.map(describeSetting)), 300)
-  if (how === 'permissions') return `the permissions of ${subject} were changed`
+  if (how === 'permissions')
+    return `the permissions of ${nameWithOthers(subject, changes)} were changed`
   if (isLostFolder) return `its temporary folder ${subject} disappeared`
   if (included) return `${subject} was ${how} to use the new ${included}`
   if (how) return `${subject} was ${how === 'unproved' ? 'edited' : how}`
@@ -140,15 +144,20 @@ export const nameWayBack = ({
   smallest,
   formerVersion,
   difference,
+  changes,
 }: Suspect): Phrase => {
   // "Restore nginx" would not read as the folder /var/log/nginx.
   const name = extname(subject) ? basename(subject) : subject
-  if (difference?.how === 'closed') return [['revert', `the permissions of ${name}`]]
+  if (difference?.how === 'closed')
+    return [
+      ['revert', `the permissions of ${nameWithOthers(name, [...changes, ...difference.paths])}`],
+    ]
   if (difference) return [['put', `back ${nameWithOthers(name, difference.paths)}`]]
   if (kind === 'image')
     return [['go', `back to ${formerVersion ?? 'the former image'} of ${subject}`]]
   if (kind === 'version') return [['go', `back to ${formerVersion ?? 'the former version'}`]]
-  if (how === 'permissions') return [['revert', `the permissions of ${basename(subject)}`]]
+  if (how === 'permissions')
+    return [['revert', `the permissions of ${nameWithOthers(basename(subject), changes)}`]]
   if (how === 'added') return [['set', `${basename(subject)} aside`]]
   if (how === 'deleted') return [['restore', name]]
   if (smallest) return [['revert', `${basename(subject)} to the last version that worked`]]

@@ -9,17 +9,17 @@ import {
   splitPath,
 } from '../../../cluster/changes/baseline/containers.ts'
 import { type FileDifference, HOST_NAME_FILE } from '../../../cluster/changes/baseline/types.ts'
-import { isLeftToBaseline } from '../../../cluster/changes/node-files.ts'
+import { findArea, isLeftToBaseline } from '../../../cluster/changes/node-files.ts'
 import type { ServiceState } from '../../../cluster/changes/services/types.ts'
 import { machineKey } from '../../../cluster/machine.ts'
-import { isOwnContainer } from '../files/inspect.ts'
+import { isOwnContainer, listSubjects } from '../files/inspect.ts'
 import { SET_PERMISSIONS } from '../files/permission-scripts.ts'
 import { RETURN_FILES, WRITE_FILES } from '../files/scripts.ts'
 import { locateKept } from '../home-assistant/supervisor.ts'
 import { requireWritable } from '../node/access.ts'
 import { refuse, refuseFor, runScript } from '../run.ts'
 import { toWord } from '../services.ts'
-import type { InGuest, TrialKind, TrialRun } from '../types.ts'
+import type { InGuest, TrialKind, TrialRequest, TrialRun } from '../types.ts'
 import { compareNow, expireComparison, reaching } from './comparison.ts'
 import {
   describeFormerStates,
@@ -35,6 +35,7 @@ import {
   whyNodeFolderStays,
 } from './node-folders.ts'
 import {
+  CLOSED,
   EMPTY_FOLDERS,
   KEEP_DIFFERENCES,
   LOAD_HOST_NAME,
@@ -87,6 +88,22 @@ const requirePlainFiles = (at: InGuest, group: Group): void => {
     throw refuse('closed-file', `${path} belongs to the node itself. Revert its change instead.`)
 }
 
+/** Each kind keeps the state before any has changed it, so recorded files go back in the same job only if they lie elsewhere. */
+const requireApart = (request: TrialRequest, groups: readonly Group[]): void => {
+  const other = request.changes.find(({ kind }) => kind !== 'files')
+  if (other) throw refuse('kind', `Change ${other.id} is not one of files, so revert it by itself.`)
+  const places = groups
+    .filter(({ how }) => how !== 'closed')
+    .flatMap(({ path, movedTo = path }) => [path, movedTo])
+  const entangled = listSubjects(request).find(
+    ({ path }) =>
+      places.some((place) => isBelow(path, place)) ||
+      (request.guest.ref.kind === 'node' && findArea(path)),
+  )
+  if (entangled)
+    throw refuse('kind', `${entangled.path} cannot go back in one step with the other paths.`)
+}
+
 /**
  * Lists the containers whose own volume holds a folder, or lies in it and so would be set aside with it.
  * One that mounts a folder above the volume of another only watches it.
@@ -111,6 +128,7 @@ const plan: TrialKind<BaselinePart>['plan'] = async (request) => {
   const groups = withoutCopiedData(asked, request.site.changes, machineKey(request.guest.ref))
   if (groups.length === 0) return undefined
   for (const one of groups) requirePlainFiles(request, one)
+  requireApart(request, groups)
   await requireVacant(request, groups)
   await requireWholeStore(request, groups)
   const stays = listNodeFolders(request, groups).length > 0
@@ -136,6 +154,14 @@ const plan: TrialKind<BaselinePart>['plan'] = async (request) => {
     containers.length > 0
       ? ` It stops ${someOf(containers)} for that, and all other files in there stay.`
       : ''
+  const warnings = moved.map(
+    (path) =>
+      `If there is a new folder ${describePath(path)}, it is set aside with all that it holds.`,
+  )
+  if (groups.some(({ how }) => how === 'closed') && groups.length + request.changes.length > 1)
+    warnings.push(
+      'If somebody has closed one of these paths on purpose, it is open again afterwards.',
+    )
   const work = { groups: groups.map(toGroup), stops, ...states, ...(stays && { stays }) }
   return {
     part: { since, ...work },
@@ -147,10 +173,7 @@ const plan: TrialKind<BaselinePart>['plan'] = async (request) => {
     summary: `Jarvis will ${someOf(steps)}.${source}${kept} It keeps what it replaces in ${locateKept(request)}.`,
     calls: steps,
     starts: containers.map((name) => ({ kind: 'container', name, how: 'restart' })),
-    warnings: moved.map(
-      (path) =>
-        `If there is a new folder ${describePath(path)}, it is set aside with all that it holds.`,
-    ),
+    warnings,
   }
 }
 
@@ -202,7 +225,7 @@ export const baselineKind: TrialKind<BaselinePart> = {
     )
     if (cut.length > 0) await runScript(run, SET_TIMES, [run.folder, ...cut])
     if (listPaths(part, 'closed').length > 0)
-      await runScript(run, SET_PERMISSIONS, [run.folder, 'new'])
+      await runScript(run, SET_PERMISSIONS, [`${run.folder}/${CLOSED}`, 'new'])
     await moveFolders(run, part, 'back')
     if (written.includes(HOST_NAME_FILE)) await runScript(run, LOAD_HOST_NAME, [])
     expireComparison(run)
@@ -211,7 +234,7 @@ export const baselineKind: TrialKind<BaselinePart> = {
     const run = open(given, part, 'rw')
     await moveFolders(run, part, 'away')
     if (listPaths(part, 'closed').length > 0)
-      await runScript(run, SET_PERMISSIONS, [run.folder, 'kept'])
+      await runScript(run, SET_PERMISSIONS, [`${run.folder}/${CLOSED}`, 'kept'])
     await runScript(run, EMPTY_FOLDERS, [run.folder, ...listPaths(part, 'deleted')])
     const written = listPaths(part, 'deleted', 'changed')
     const output = await runScript(run, RETURN_FILES, [run.folder, ...written])

@@ -9,6 +9,9 @@ import { FETCHED } from '../versions/program-backup.ts'
 import { REQUIRE_VACANT } from './node-folders.ts'
 import { REQUIRE_UNWRITTEN } from './split-store.ts'
 
+/** The same job may revert recorded permissions, which have a list of their own. */
+export const CLOSED = 'closed'
+
 /** `unpack SOURCE ARCHIVE` takes the members on its input out of a package or a kept program. */
 const UNPACK = `untar() { tar -x -C "$folder/unpacked" --no-recursion --no-unquote --verbatim-files-from -T "$work/members" "$@"; }
 unpack() (
@@ -51,7 +54,7 @@ const BUILD = `build() {
 
 /**
  * Takes the folder of the job, the time for `compare`, and `HOW:PATH` for each group. Files from a backup lie in that folder already.
- * It prints the comparison, and leaves new/ and files/ as `KEEP_FILES` does, the list of `KEEP_PERMISSIONS`, and the list `moves`.
+ * It prints the comparison, and leaves new/ and files/ as `KEEP_FILES` does, a list like that of `KEEP_PERMISSIONS` in `CLOSED`, and the list `moves`.
  * An Undo sets no bit setuid on a file that had another owner, who may have rewritten it.
  */
 export const KEEP_DIFFERENCES = guestScript(
@@ -61,7 +64,7 @@ folder=$1 since=$2; shift 2
 give_up() { rm -rf "$folder"; refuse "$@"; }
 fetched=$folder/${FETCHED}
 find "$folder" -mindepth 1 -maxdepth 1 ! -name ${FETCHED} -exec rm -rf {} +
-mkdir -p "$folder/unpacked" || refuse no-room "$folder"
+mkdir -p "$folder/unpacked" "$folder/${CLOSED}" || refuse no-room "$folder"
 compare "$since" || give_up no-baseline
 [ ! -d "$fetched" ] || tar -C "$fetched" -xzf "$fetched/files.tar.gz" || give_up no-room "$folder"
 printf '%s\\n' "$@" | awk -F "$tab" 'FILENAME != "rows" { wanted[$0]; next } $1 ":" $2 in wanted' - rows >chosen
@@ -72,7 +75,7 @@ done
 awk -F "$tab" '$13 == "copy" { print "copy" $3 }' chosen | each grep -l 'PRIVATE KEY' | cut -c 5- >"$folder/${KEYS_OF_JOB}" || give_up no-room "$folder"
 failed=$(build) || { [ ! -d "$fetched" ] || give_up not-in-backup "$failed"; give_up no-source "$failed"; }
 rm -rf "$folder/unpacked" "$fetched"
-awk -F "$tab" '$1 == "closed" { if ($4 == "f" && $6 != $10 && length($9) > 3) $9 = substr($9, 2); print $10, $9, $6, $5, $3 }' chosen >"$folder/permissions" &&
+awk -F "$tab" '$1 == "closed" { if ($4 == "f" && $6 != $10 && length($9) > 3) $9 = substr($9, 2); print $10, $9, $6, $5, $3 }' chosen >"$folder/${CLOSED}/permissions" &&
   awk -F "$tab" '$1 == "moved" && !seen[$2]++ { print $12 FS $2 }' chosen >"$folder/moves" || give_up no-room "$folder"
 for group; do
   path=\${group#changed:}

@@ -5,16 +5,11 @@
 
 import { linesOf, listHunks } from '../../../base/line-diff.ts'
 import { findSecrets } from '../../../base/mask/file.ts'
-
-/** A word too many only means that the owner is asked. Most new sites of Caddy have `tls internal`, which names no key. */
-const OF_ACCESS =
-  /auth|passw|secret|token|key|cert|\.pem|\.crt|ssl|tls(?! internal$)|ssh|sudo|allow|deny|whitelist|valid users|read.?only|permit|trust|protect|anonymous|guest|login|\bacl|hba|bind|firewall|iptables|nft|ufw/i
+import { isOfAccess } from '../../../cluster/changes/access-words.ts'
 
 /** An owner who moves a service behind a proxy closes its port on purpose, and its check then fails. */
 const LISTENS_LOCALLY =
   /(?:listen|host|addr|interface).*(?:127\.0\.0|localhost|::1\b)|127\.0\.0\.1:\d+:/i
-
-export const isOfAccess = (text: string): boolean => OF_ACCESS.test(text)
 
 const countLocal = (lines: readonly string[]): number =>
   lines.filter((line) => LISTENS_LOCALLY.test(line)).length

@@ -170,7 +170,8 @@ const plan: TrialKind<FileWrite[]>['plan'] = async (request) => {
     nameWrites(writes.filter(({ to }) => !to)),
   ]
   const verbs = [
-    back && `reverts ${writes.length === 1 ? 'the file' : back} to the former version`,
+    back &&
+      `reverts ${writes.length === 1 && !request.differences ? 'the file' : back} to the former version`,
     away && `sets ${away} aside`,
   ].filter(Boolean)
   const extent = extents[0] ?? `Jarvis ${verbs.join(' and ')}.`

@@ -3,13 +3,13 @@
 import { minutes } from '../../../base/clock.ts'
 import { someOf } from '../../../base/format.ts'
 import { isBelow } from '../../../base/sanitize.ts'
+import { isOfAccess } from '../../../cluster/changes/access-words.ts'
 import { hasSamePermissions } from '../../../cluster/changes/services/compare.ts'
 import type { FileVersion } from '../../../cluster/changes/types.ts'
 import { machineKey } from '../../../cluster/machine.ts'
 import { locateKept } from '../home-assistant/supervisor.ts'
 import { refuse, refuseFor, runScript } from '../run.ts'
 import type { InGuest, TrialKind, TrialRun } from '../types.ts'
-import { isOfAccess } from './access-rules.ts'
 import {
   type Entry,
   type OnNode,

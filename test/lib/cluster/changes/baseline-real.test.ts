@@ -51,6 +51,7 @@ const site = {
   ssh: { exec: async (_, [, , script, , ...args]) => ({ stdout: sh(script, ...args) }) },
 }
 const run = {
+  changes: [],
   site,
   guest: { label: 'pve', ref: { kind: 'node', node: 'pve' } },
   folder: '/var/backups/jarvis-kept/job',

@@ -42,6 +42,7 @@ const inWiki = (script: string): string => sh(`${MOUNT} && cd ${LAYERS}/merged &
 const DESCRIBE = `find app* -printf '%p %y %m %U:%G %l\\n' -type f -exec md5sum {} + | sort`
 
 const run = {
+  changes: [],
   site: {
     clock: { now: Date.now },
     changes: {

@@ -1,8 +1,9 @@
-/** Which changes are innocent, although they came just before a failure. */
+/** Which changes are innocent, although they came just before a failure, and which go back together. */
 import * as assert from 'uvu/assert'
 import { hours, seconds } from '../../../../lib/base/clock.ts'
 import { findSuspects } from '../../../../lib/incidents/diagnosis/outages.ts'
 import { listSettingSuspects } from '../../../../lib/incidents/diagnosis/suspects/settings.ts'
+import { findWayBack } from '../../../../lib/incidents/repairs/changes.ts'
 import { listVainReverts } from '../../../../lib/jobs/trials/origin.ts'
 import { suite } from '../../../support/uvu.ts'
 
@@ -35,8 +36,7 @@ const vain = (reverted, startedAt = SINCE + 1) => ({
   input: { reverted },
 })
 
-/** The subject of the cause gets an exclamation mark. */
-const list = ({ differences = [], changes = [], lines = [BAD_MAGIC], jobs = [] }): string[] => {
+const find = ({ differences = [], changes = [], lines = [BAD_MAGIC], jobs = [] }) => {
   const files = Object.fromEntries(changes.map(({ items: [one] }) => [one.path, one.after]))
   const roots = [{ scope: 'whole', path: '/var/lib/db' }]
   const services = [{ ...service, roots, packages: [], libraries: [], versions: {} }]
@@ -48,7 +48,8 @@ const list = ({ differences = [], changes = [], lines = [BAD_MAGIC], jobs = [] }
     now: SINCE + hours(1),
     snapshot: { guests: [], nodes: [], backups: [], storages: [] },
     inside: () => ({ at: SINCE, fileDigest: 'x', ports: [], examined }),
-    listVainReverts: () => listVainReverts(jobs),
+    listVainReverts: () =>
+      listVainReverts(jobs, (id) => jobs.find((one) => one.id === id).nextError),
     changes: {
       of: () => changes,
       surveyOf: () => ({ services, files }),
@@ -59,8 +60,19 @@ const list = ({ differences = [], changes = [], lines = [BAD_MAGIC], jobs = [] }
     },
   }
   const problem = { id: 'down', kind: 'check.down', object: 'guest/1', evidence: [], outage }
-  return findSuspects(problem, scene).map(({ subject, isCause }) => subject + (isCause ? '!' : ''))
+  const suspects = findSuspects(problem, scene)
+  return { suspects, args: findWayBack(problem, { toRevert: suspects })?.args }
 }
+
+/** The subject of the cause gets an exclamation mark. */
+const list = (given): string[] =>
+  find(given).suspects.map(({ subject, isCause }) => subject + (isCause ? '!' : ''))
+
+const offer = (given): unknown[] => {
+  const { changes = [], differences = [] } = find(given).args
+  return [...changes, ...differences]
+}
+const differ = (how, path, at = AT) => ({ how, path, at, count: 1, lacking: 0, loadedBy: [] })
 
 test('permissions that have kept nobody out do not explain damaged data', () => {
   assert.equal(list(closed(true)), [])
@@ -96,6 +108,38 @@ test('one of two edits is no longer the cause after its revert, and stays until 
   assert.equal(after(), [`${LOG}!`, other])
   assert.equal(after(vain([1])), [LOG, other])
   assert.equal(after(vain([1, 2]), vain([2]), vain([1])), [])
+})
+
+test('what was closed together is one suspect, whether the record or the baseline has seen it', () => {
+  const after = { ...file, uid: 0 }
+  const given = {
+    lines: [`[ERROR] Cannot open ${LOG}: Permission denied`],
+    changes: [record(1, { path: '/var/lib/db/pages', how: 'permissions', before: file, after })],
+    differences: [
+      ...[LOG, '/usr/share/plugins', '/etc/sudoers'].map((path) => differ('closed', path)),
+      differ('closed', '/srv/earlier', AT - seconds(9)),
+    ],
+  }
+  assert.equal(list(given), [`${LOG}!`])
+  assert.equal(offer(given), [1, LOG, '/usr/share/plugins'])
+  assert.equal(list({ ...given, jobs: [vain(offer(given))] }), [])
+})
+
+test('a revert that has led to another error is repeated together with what that error names', () => {
+  const [plugin, conf] = ['/usr/share/plugins/a.conf', '/var/lib/db/db.conf']
+  const given = {
+    changes: [edit(1, conf)],
+    differences: [differ('deleted', LOG), differ('changed', plugin, AT - seconds(60))],
+  }
+  const further = (id, reverted, path) => ({ ...vain(reverted), id, nextError: [`Bad ${path}`] })
+  const after = (...jobs) => offer({ ...given, jobs })
+  assert.equal(after(), [LOG])
+  assert.equal(after(vain([LOG])), [1])
+  const first = further(1, [LOG], plugin)
+  assert.equal(after(first), [LOG, plugin])
+  assert.equal(after(further(2, [LOG, plugin], conf), first), [1, LOG, plugin])
+  const late = record(2, { path: LOG, how: 'deleted', before: { ...file, id: 'a' } })
+  assert.equal(offer({ ...given, changes: [late], jobs: [first] }), [LOG, plugin])
 })
 
 test('a disk that has only grown is no suspect', () => {

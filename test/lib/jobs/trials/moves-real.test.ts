@@ -4,6 +4,7 @@ import { BASELINES_IN } from '../../../../lib/cluster/changes/baseline/types.ts'
 import { baselineKind } from '../../../../lib/jobs/trials/baseline/kind.ts'
 import { runTrials } from '../../../../lib/jobs/trials/job.ts'
 import { locateFolder } from '../../../../lib/jobs/trials/kept.ts'
+import { TRIAL_KINDS } from '../../../../lib/jobs/trials/kinds.ts'
 import { CHANGE, RETURN, START } from '../../../../lib/jobs/trials/types.ts'
 import { TAKE_BASELINE } from '../../../../lib/jobs/versions/baseline-script.ts'
 import { openBaselineRoot } from '../../../support/baseline-root.ts'
@@ -39,13 +40,20 @@ const site = {
     versions: { dataOf: () => ({ db: [{ hasServer: true, places: db.volumes, files }] }) },
   },
   insideOf: () => undefined,
-  ssh: { exec: async (_, [, , script, , ...args]) => ({ stdout: sh(script, ...args) }) },
+  ssh: {
+    async exec(_, [, , script, , ...args], { input } = {}) {
+      if (!input) return { stdout: sh(script, ...args) }
+      sh('printf %s "$1" >/tmp/input', input)
+      return { stdout: sh(`exec </tmp/input\n${script}`, ...args) }
+    },
+  },
 }
 const run = {
   site,
   guest: { label: 'pve', ref: { kind: 'node', node: 'pve' } },
   folder: '/var/backups/jarvis-kept/job',
   findBackups: async () => [],
+  changes: [],
 }
 const plan = (service, ...differences: string[]) =>
   baselineKind.plan({ ...run, service, differences })
@@ -101,6 +109,32 @@ test('a container whose volume lies below the moved folder is stopped, and start
   await baselineKind.keep(run, part)
   await baselineKind.change(run, part)
   assert.equal([listStopped(), starts.map(({ name }) => name)], ['db\nweb\n', ['web', 'db']])
+})
+
+test('a recorded change and a difference go back in one job and are undone, unless they overlap', async () => {
+  sh('chmod 700 /srv/app/web /srv/app/db/base')
+  const before = { type: 'folder', uid: 0, gid: 0, mode: '755' }
+  const item = {
+    path: '/srv/app/web',
+    how: 'permissions',
+    before,
+    after: { ...before, mode: '700' },
+  }
+  const changes = [{ kind: 'files', items: [item], earliest: Date.now() }]
+  const request = { ...run, changes, differences: ['/srv/app/db/base'] }
+  const kinds = Object.keys(TRIAL_KINDS)
+    .filter((name) => name === 'baseline' || name === 'permissions')
+    .map((name) => TRIAL_KINDS[name])
+  const parts = []
+  for (const kind of kinds) parts.push((await kind.plan(request)).part)
+  const modes = []
+  for (const stage of ['keep', 'change', 'undo']) {
+    for (const [at, kind] of kinds.entries()) await kind[stage](run, parts[at])
+    modes.push(sh('echo $(stat -c %a /srv/app/web /srv/app/db/base)'))
+  }
+  assert.equal(modes, ['700 700\n', '755 755\n', '700 700\n'])
+  sh('mv /srv/app /srv/app.old')
+  assert.is(await listRule(baselineKind.plan({ ...request, differences: ['/srv/app'] })), 'kind')
 })
 
 test('nothing is moved while a container runs on after its stop', async () => {

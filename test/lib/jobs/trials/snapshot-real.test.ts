@@ -31,6 +31,7 @@ const ON_NODE =
   'ln -s /tmp/bed /run/bed; PATH=/applets:$PATH PERL5LIB=/tmp "$@"; ls -d /run/jarvis-snap* >>/tmp/left'
 const since = Math.floor(Date.now() / 1000) - 600
 const run = {
+  changes: [],
   services: { timeZone: 'UTC' },
   site: {
     clock: { now: Date.now },
