@@ -25,10 +25,12 @@ export const MOST_TOGETHER = 50
 const isClosed = (one: Suspect): boolean =>
   isJoinable(one) && (one.how === 'permissions' || one.difference?.how === 'closed')
 
-const join = ([lead, ...others]: readonly Candidate[]): Candidate => {
-  const all = [lead!, ...others]
-  const changes = [...new Set(all.flatMap((one) => one.changes))]
+const join = (all: readonly Candidate[]): Candidate => {
+  const [lead] = all
   const paths = [...new Set(all.flatMap((one) => one.difference?.paths ?? []))]
+  // The record may have a path for one service, while another knows it only from the baseline.
+  const others = all.filter(({ subject }) => !paths.includes(subject))
+  const changes = [...new Set(others.flatMap((one) => one.changes))]
   if (changes.length + paths.length === listParts(lead!).length) return lead!
   return {
     ...lead!,
