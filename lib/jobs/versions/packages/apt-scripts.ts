@@ -23,6 +23,7 @@ for pin; do
     [ ! -f "$file" ] || echo "offered $pin $file"
   done
 done
+apt-get -sq check >/dev/null || echo 'dependencies unmet'
 apt-cache madison $names | awk '/ Packages$/ { print "offered", $1 "=" $3, $1 "=" $3 }'
 find /etc -xdev -type f '(' -name '*.dpkg-old' -o -name '*.ucf-old' ')' | while read -r old; do
   name=$({ dpkg-query -S "\${old%.*}" || awk -v file="\${old%.*}" '$2 == file { print $1 }' /var/lib/ucf/registry; } | sed 's/[:,].*//; q')

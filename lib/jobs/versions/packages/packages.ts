@@ -22,25 +22,32 @@ export type FormerPackages = {
 /** Runs a script in the guest, and returns its output. */
 export type Ask = (script: string, args: readonly string[]) => Promise<string>
 
-/** `word` is missing if the former version is gone. `source` names the package from which Debian builds it. */
-type Candidate = Package & { source: string | undefined; word: string | undefined }
+/** `words` are missing if the former version is gone. `source` names the package from which Debian builds it. */
+type Candidate = Package & { source: string | undefined; words: string[] | undefined }
 
 /** Each round adds the packages that apt has complained about, and a request has 30 s. */
 const MOST_ROUNDS = 5
 
+/** While a dependency is unmet, apt refuses a call that has only files, even if they would meet it. */
+const findWords = (output: string, pin: string): string[] | undefined => {
+  const [word] = linesAfter(output, `offered ${pin}`)
+  if (!word) return undefined
+  return word !== pin && linesAfter(output, 'dependencies').length > 0 ? [word, pin] : [word]
+}
+
 const listCandidates = (firsts: readonly PackageChange[], output: string): Candidate[] =>
   firsts.flatMap(({ name, before: to }) => {
     const [from, source] = linesAfter(output, `installed ${name}`)[0]?.split(' ') ?? []
-    const word = to ? linesAfter(output, `offered ${name}=${to}`)[0] : `${name}-`
-    return from === to ? [] : { name, from, to, source, word }
+    const words = to ? findWords(output, `${name}=${to}`) : [`${name}-`]
+    return from === to ? [] : { name, from, to, source, words }
   })
 
 /** What an upgrade has newly installed stays, unless it is in the way. Packages of one source go back together. */
 const choose = (candidates: readonly Candidate[], only?: readonly string[]): Candidate[] => {
   const named = candidates.filter(({ name }) => only?.includes(name) ?? true)
   if (!named.some(({ to }) => to)) return named
-  const isSibling = ({ source, word }: Candidate): boolean =>
-    Boolean(source && word) && named.some((one) => one.source === source)
+  const isSibling = ({ source, words }: Candidate): boolean =>
+    Boolean(source && words) && named.some((one) => one.source === source)
   return candidates.filter((one) => one.to && (named.includes(one) || isSibling(one)))
 }
 
@@ -56,8 +63,8 @@ const requireSafe = (packages: readonly Package[]): void => {
 }
 
 const listWords = (chosen: readonly Candidate[]): string[] => {
-  const gone = chosen.filter(({ word }) => !word).map(({ name, to }) => `${name} ${to}`)
-  if (gone.length === 0) return chosen.map(({ word }) => word!)
+  const gone = chosen.filter(({ words }) => !words).map(({ name, to }) => `${name} ${to}`)
+  if (gone.length === 0) return chosen.flatMap(({ words }) => words!)
   throw refuse(
     'gone',
     `Neither a repository nor the cache of apt still has ${someOf(gone)}, and Jarvis has kept no copy. If you have the package file, put it into /var/cache/apt/archives.`,
@@ -202,8 +209,8 @@ export const planReinstall = async (
   })
   const offered = await findVersions(ask, items)
   const chosen = items.map(({ name, before: to }): Candidate => {
-    const [word] = linesAfter(offered, `offered ${name}=${to}`)
-    return { name, from: to, to, source: undefined, word }
+    const words = findWords(offered, `${name}=${to}`)
+    return { name, from: to, to, source: undefined, words }
   })
   return { ...(await resolve(ask, chosen, chosen, ['--reinstall'])), replaced: [], held: [] }
 }

@@ -83,6 +83,15 @@ real('a version that is gone is refused, unless the cache has it', async () => {
   assert.is(await plan(items), undefined)
 })
 
+real('a library that was forced past its dependencies goes back from its file', async () => {
+  apt.install([['app 1', 'Depends: lib (= 1)'], ['lib 1']])
+  apt.sh('cp lib_1.deb var/cache/apt/archives/lib_1_all.deb')
+  apt.install([['lib 2']])
+  assert.is.not(apt.sh('apt-get -s check').code, 0)
+  assert.is(await goBack(await plan([upgraded('lib')])), 0)
+  assert.is(apt.sh('apt-get -s check').code, 0)
+})
+
 real('a package that was installed just before its upgrade goes back, and stays', async () => {
   apt.install([['app 2']])
   publish('stable', [['app 1'], ['app 2']])
