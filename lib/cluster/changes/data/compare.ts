@@ -11,6 +11,8 @@ export const BURST = 10
 const PREPARES_S = 5
 /** A newer version moves its data within this many seconds of its first start. */
 const MIGRATES_S = 60
+/** systemd logs a stop after it has sent the signal, and the clock of files lags by a tick. So a stop begins up to this many seconds before its line. */
+const STOPS_EARLIER_S = 0.02
 /** A new, empty store such as `{"notes":[]}` takes up to this many bytes. */
 const EMPTY_BYTES = 32
 
@@ -77,13 +79,15 @@ const findLastWrite = (path: string, { files }: DataListing): number => {
   return Math.max(files[path]!.writtenAt, files[path]!.bornAt, log?.bytes ? log.writtenAt : 0)
 }
 
-/** What the former version writes while it is being stopped is its own work. */
+/** What the former version writes while it is being stopped is its own work. At the edge of the stop, either may have written. */
 const dateUpdate = ({ present, earliest, installedAt }: DataUpdate) => {
   const { endedAt = present.restartedAt, stoppingAt = endedAt } = present
   const began = Math.min(endedAt ?? installedAt ?? earliest, installedAt ?? Infinity)
   const isOfUpdate = (at: number): boolean =>
     at >= began && (endedAt === undefined || at >= endedAt || at < stoppingAt!)
-  return { began, isOfUpdate }
+  const isAtEdge = (at: number): boolean =>
+    stoppingAt !== undefined && at < stoppingAt && at >= stoppingAt - STOPS_EARLIER_S
+  return { began, isOfUpdate, isAtEdge }
 }
 
 /** Outside the folder of a program, everything is data. Inside it, that depends on who has written the file. */
@@ -190,7 +194,7 @@ export const listRewritten = (update: DataUpdate): [path: string, bytes: number]
 /** The files of `listRewritten` need their `content`. */
 export const findLoss = (update: DataUpdate): Loss | undefined => {
   const { record, present, hasWorked } = update
-  const { began, isOfUpdate } = dateUpdate(update)
+  const { began, isOfUpdate, isAtEdge } = dateUpdate(update)
   const isData = findData(update, began)
   const moved = findMoved(update, isData, began)
   if (moved) return { how: 'moved', path: moved }
@@ -198,14 +202,18 @@ export const findLoss = (update: DataUpdate): Loss | undefined => {
     const [was, is] = [record.files[path]!, present.files[path]!]
     if (LOG.test(path) && is.bytes > 0) continue
     if (isEmptied(was, is) && was.identity !== is.identity) return { how: 'moved', path }
-    if (isConverted(was, is, path, update)) return { how: 'converted', path }
+    // A last save changes the content as work does, so only a new form or schema tells a conversion from it.
+    const mayBeWork = hasWorked || isAtEdge(findLastWrite(path, present))
+    if (isConverted(was, is, path, { ...update, hasWorked: mayBeWork }))
+      return { how: 'converted', path }
   }
   if (hasWorked) return undefined
   // A file that the record lacks, or had empty, has only its times.
   for (const path of listCounting(present.files, isData)) {
     const { bornAt, changedAt } = present.files[path]!
     if (record.files[path]?.bytes || LOG.test(path) || bornAt === 0 || isOfUpdate(bornAt)) continue
-    if (isOfUpdate(findLastWrite(path, present))) return { how: 'converted', path }
+    const writtenAt = findLastWrite(path, present)
+    if (isOfUpdate(writtenAt) && !isAtEdge(writtenAt)) return { how: 'converted', path }
     if (bornAt > record.now && isOfUpdate(changedAt) && isOfUpdate(findRemoval(path, present)))
       return { how: 'moved', path }
   }
