@@ -8,8 +8,9 @@ import { isWorking } from '../services/surveyor.ts'
 import type { ServiceState } from '../services/types.ts'
 import type { TimeSpan } from '../types.ts'
 import { type DataUpdate, findEmptied, listRewritten, pickData } from './compare.ts'
-import { addContents, fillShares, listAgain, listData } from './listing.ts'
+import { addContents, fillShares, isUntouchedSince, listAgain, listData } from './listing.ts'
 import { hasDataOutside, placeLoss } from './outside.ts'
+import { identifyVersion } from './recorder.ts'
 import { type DatabaseSite, inspectTables, listServers, type Updated } from './tables/inspect.ts'
 import { isBeside, type UnreadServer } from './tables/users.ts'
 import type { DataRecord, Loss } from './types.ts'
@@ -133,6 +134,22 @@ export const inspectData = async (
     loss: pickWorst([result.loss, loss]),
     unrecorded: [...new Set([...result.unrecorded, ...listNames(unread)])],
   }
+}
+
+/** Tells whether the image `formerId` was the last to write the data of a container. What cannot be read proves nothing. */
+export const hasDataOfImage = async (
+  site: DatabaseSite,
+  machine: Machine,
+  container: string,
+  formerId: string,
+): Promise<boolean> => {
+  const { services = [] } = site.changes.surveyOf(machineKey(machine)) ?? {}
+  const service = services.find(({ kind, name }) => kind === 'container' && name === container)
+  if (!service?.image) return false
+  const [record] = listRecords(site, machine, service)
+  const former = { ...service, image: { ...service.image, id: formerId } }
+  if (record?.version !== identifyVersion(former)) return false
+  return isUntouchedSince({ ssh: site.ssh, machine }, service, record).catch(() => false)
 }
 
 /** Compares only the tables that the services use. */

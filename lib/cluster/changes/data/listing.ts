@@ -6,9 +6,9 @@ import { isBelow } from '../../../base/sanitize.ts'
 import { hasEnded, type Machine, runOn } from '../../machine.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
 import type { ServiceState } from '../services/types.ts'
-import { listShrunk } from './compare.ts'
+import { listLasting, listShrunk } from './compare.ts'
 import { SYSTEM_FOLDER } from './missing.ts'
-import { CHECK_RUN, LIST_DATA, SUM_DATA, SUMMED_BYTES } from './scripts.ts'
+import { CHECK_RUN, FIND_LAST_CHANGES, LIST_DATA, SUM_DATA, SUMMED_BYTES } from './scripts.ts'
 import type { ContentChecksums, DataListing, DataRecord } from './types.ts'
 
 export type MachineAccess = { ssh: Pick<Ssh, 'exec'> | undefined; machine: Machine }
@@ -177,6 +177,32 @@ export const listAgain = async (
     listShrunk(before, present).map((path) => [path, 0]),
   )
   return present
+}
+
+/**
+ * Tells whether all data is as the run of `record` has left it at its end. A share has a clock of its own, so it proves
+ * nothing. Throws `unreachable` if not every entry can be read.
+ */
+export const isUntouchedSince = async (
+  reach: MachineAccess,
+  service: ServiceState,
+  record: DataRecord,
+): Promise<boolean> => {
+  if (listLasting(record.files).length === 0 || record.missing) return false
+  const present = await listData(reach, service, record)
+  const { endedAt, now, places, mounted = [] } = present
+  if (endedAt === undefined || now < endedAt) return false
+  if ([record, present].some(({ shares, lacksShares }) => lacksShares || shares?.length))
+    return false
+  // A newer image may declare another volume, in which it has made only empty folders.
+  const added = new Set([...places, ...mounted].filter((one) => !record.places.includes(one)))
+  const lines = [
+    ...record.places.map((place) => `all ${place}`),
+    ...[...added].map((place) => `files ${place}`),
+  ]
+  const output = await run(reach, FIND_LAST_CHANGES, [], lines)
+  const times = [...output.matchAll(/^changed ([\d.]{1,24})$/gm)].map(([, at]) => Number(at))
+  return times.length === lines.length && times.every((at) => at <= endedAt)
 }
 
 /** `since` is in seconds by the clock of the machine. */

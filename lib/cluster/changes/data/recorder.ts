@@ -42,7 +42,7 @@ const RESTS_MS = days(2)
 /** `isProved`: the service has worked for some minutes since its last start. */
 export type Working = { service: ServiceState; isProved: boolean }
 
-const identifyVersion = ({ program, image, usedPackages = [] }: ServiceState): string => {
+export const identifyVersion = ({ program, image, usedPackages = [] }: ServiceState): string => {
   const packages = usedPackages.map(({ name, version }) => `${name}=${version}`)
   const parts = [program && identifyProgram(program), image?.id, image ? [] : packages]
   return createHash('sha256').update(parts.join()).digest('hex').slice(0, 16)

@@ -172,6 +172,26 @@ done
 echo end`,
 )
 
+/**
+ * Its input has lines `all PATH`, and `files PATH` for a place whose folders do not count. Prints `changed TIME` for the
+ * last change in each, of all entries and not of a choice. A time without a fraction counts as the end of its second.
+ */
+export const FIND_LAST_CHANGES = guestScript(
+  'data-last-changes',
+  `exec 2>/dev/null
+while read -r which place; do
+  [ -n "$place" ] || continue
+  {
+    timeout -s KILL 10 find -H "$place" -xdev '(' -type f -o -type l -o -type d ')' -exec stat -c '%f %.9Y %.9Z' {} + && echo whole
+  } | awk -v which="$which" '
+    $1 == "whole" { is_whole = 1; next }
+    /^4/ && which != "all" { next }
+    { at = /^4/ ? $2 : $3; if (!index(at, ".")) at++; if (at + 0 > last) last = at + 0 }
+    END { if (is_whole) printf "changed %.6f\\n", last; else print "cut" }'
+done
+echo end`,
+)
+
 /** Takes `unit:NAME` or `container:NAME` and a time, and prints `interrupted` unless the service has run since then. */
 export const CHECK_RUN = guestScript(
   'data-run',

@@ -2,6 +2,7 @@
 import { posix } from 'node:path'
 import { AppError } from '../../../base/errors.ts'
 import { harmless } from '../../../base/sanitize.ts'
+import { hasDataOfImage } from '../../../cluster/changes/data/inspect.ts'
 import type { ImageChange } from '../../../cluster/changes/types.ts'
 import { hasSupervisor } from '../../../cluster/inside/home-assistant.ts'
 import { guestScript, machineKey, runOn } from '../../../cluster/machine.ts'
@@ -144,7 +145,9 @@ const confirm = async (
   const [now, former] = [partsOf(one.image.split('@')[0]!), partsOf(formerTag.split('@')[0]!)]
   const versions = version && formerVersion ? [version, formerVersion] : [now.tag, former.tag]
   const why = whyNotOlder(posix.basename(now.path), ...versions)
-  if (why) throw refuse('database', why)
+  // A major version that has refused its data has left it in the former format.
+  if (why && !(await hasDataOfImage(target.site, target.ref, name, from)))
+    throw refuse('database', why)
   if (formerVersion === undefined)
     await requireInRegistry(target, `The former image of ${name}`, formerTag, change.formerSource)
   const after = to === change.to ? change.after : (one.version ?? `image ${to.slice(7, 19)}`)

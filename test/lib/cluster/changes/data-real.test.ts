@@ -8,10 +8,11 @@ import { hours } from '../../../../lib/base/clock.ts'
 import { hasTraceOfUpdate } from '../../../../lib/cluster/changes/data/compare.ts'
 import {
   findEmptyStart,
+  hasDataOfImage,
   inspectData,
   inspectElsewhere,
 } from '../../../../lib/cluster/changes/data/inspect.ts'
-import { hasRunSince } from '../../../../lib/cluster/changes/data/listing.ts'
+import { hasRunSince, isUntouchedSince } from '../../../../lib/cluster/changes/data/listing.ts'
 import { keepVanished } from '../../../../lib/cluster/changes/data/missing.ts'
 import {
   compareWithRecord,
@@ -198,6 +199,32 @@ test('data that has moved on a share bars the former version and the snapshot', 
   const loss = { how: 'moved', path: '/nas/shop/book/2024/a', elsewhere: 'its share' }
   assert.equal((await inspect()).loss, loss)
   assert.equal(await inspectElsewhere(site, machine, going.earliest + 1), { loss, unread: [] })
+})
+
+test('data is untouched only if no entry has changed since the former run ended', async () => {
+  const { record } = await play({ before: 'echo Fig >>journal; settle' })
+  const check = (known = record) => isUntouchedSince({ ssh: { exec }, machine }, service, known)
+  assert.ok(await check())
+  assert.not.ok(await check({ ...record, shares: ['/nas'] }))
+  assert.not.ok(await check({ ...record, files: {} }))
+  const gone = await check({ ...record, places: ['/srv/gone'] }).catch((thrown) => thrown)
+  assert.is(gone.kind, 'unreachable')
+  await sh('touch -r journal /run/was; echo Pear >>journal; touch -r /run/was journal')
+  assert.not.ok(await check())
+  const removed = await play({ after: 'rm pages/a.txt' })
+  assert.not.ok(await check(removed.record))
+})
+
+test('the data of a container belongs only to the image that has last worked with it', async () => {
+  const container = { kind: 'container', name: 'db', roots: [], image: { id: 'new' } }
+  const answer = `now 200\nplace /data\nentry 81a4 2 9 1 1 1 /data/a\nevent 100 end\nchanged 99\nend\n`
+  const ssh = { exec: async () => ({ code: 0, stdout: answer }) }
+  const former = { ...container, image: { id: 'old' } }
+  const record = await takeRecord({ ssh, machine }, former, undefined, { at: 0 })
+  const versions = { dataOf: () => ({ db: [record] }) }
+  const site = { ssh, changes: { versions, surveyOf: () => ({ services: [container] }) } }
+  assert.ok(await hasDataOfImage(site, machine, 'db', 'old'))
+  assert.not.ok(await hasDataOfImage(site, machine, 'db', 'older'))
 })
 
 test('only a trace of the first start that bears on the lost file blames the update', () => {

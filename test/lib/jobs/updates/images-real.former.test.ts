@@ -147,7 +147,8 @@ docker run -d --name client --network container:vpn client`
   await sh(`build client 1; ${run(1)}`)
   const before = await surveyContainers(docker, ['vpn', 'web', 'postgres'])
   await sh(`docker rm -fv client vpn web postgres; ${run(2)}`)
-  const { args, warnings } = await plan(before)
+  const unsurveyed = { ...docker.site, changes: { surveyOf: () => undefined } }
+  const { args, warnings } = await plan(before, unsurveyed)
   assert.match(warnings.join(), 'postgres keeps its new image')
   assert.is(await returnImages(docker, args), 'done')
   assert.is(
