@@ -44,14 +44,19 @@ const LIST_ENTRIES = `list_entries() {
 /** A runtime goes back with its application, but does not give that application its name or version. */
 const RUNTIME = '/(node|bun|deno|p?npm|yarn|corepack|uv|java|dotnet)$|/python[0-9/]'
 
-/** Prints `place CHANGED STAMP PATH` for each installation that no package owns, and `program NAME VERSION`. */
+/**
+ * Prints `place CHANGED STAMP PATH` for each installation that no package owns, and `program NAME VERSION`. A unit of the
+ * owner may run the code of a package, so an installation that has one owner gives `package NAME`.
+ */
 export const OF_PROGRAM = `${[READ_VERSION, LIST_PLACE, TO_PLACES, LIST_ENTRIES].join('\n')}
 of_program() {
   HOME=/root
   entries=$(list_entries | grep -xE '/[A-Za-z0-9_./@+-]+' | on_disks)
   places=$(echo "$entries" | to_places | head -n 8)
   [ -n "$places" ] || return
-  owned=$(echo "$places" | sed 'p; s,^/usr/,/,' | xargs dpkg-query -S | sed 's,.*: /,/,; p; s,^,/usr,')
+  owners=$(echo "$places" | sed 'p; s,^/usr/,/,' | xargs dpkg-query -S)
+  echo "$owners" | grep -vE ': (/usr)?/s?bin/|${RUNTIME}' | awk '$2 ~ /^[/]/ { sub(/:.*/, "", $1); print "package", $1 }'
+  owned=$(echo "$owners" | sed 's,.*: /,/,; p; s,^,/usr,')
   places=$(echo "$places" | grep -vxF "$owned") || return
   places=$(echo "$places" | grep -vE '${RUNTIME}'; echo "$places" | grep -E '${RUNTIME}')
   main=$(echo "$places" | head -n 1)

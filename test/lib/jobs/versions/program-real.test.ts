@@ -373,4 +373,13 @@ test('the packages that a service has loaded are found', async () => {
   assert.ok((await survey()).mapped.includes('libc6'))
 })
 
+test('a unit of the owner belongs to the package of its code, and not to that of its interpreter', async () => {
+  await sh(`cd /tmp; put one app/opt/shop/main.py
+put 'Package: shop\nVersion: 1\nArchitecture: all\nMaintainer: none\nDescription: shop' app/DEBIAN/control
+dpkg-deb -b app; dpkg -i app.deb`)
+  const { packages } = await survey()
+  await sh('dpkg -P shop')
+  assert.equal(packages, ['shop'])
+})
+
 test.run()
