@@ -90,7 +90,7 @@ const dateUpdate = ({ present, earliest, installedAt }: DataUpdate) => {
   return { began, isOfUpdate, isAtEdge }
 }
 
-/** Outside the folder of a program, everything is data. Inside it, that depends on who has written the file. */
+/** Outside the folder of a program, everything is data that no package has brought. Inside it, that depends on who has written the file. */
 const findData = (update: DataUpdate, began: number): ((path: string) => boolean) => {
   const { record, present, program, own, returning } = update
   const findPlace = (path: string) => program.find((place) => isBelow(path, place))
@@ -111,6 +111,7 @@ const findData = (update: DataUpdate, began: number): ((path: string) => boolean
   return (path) => {
     if (returning.some((one) => isBelow(path, one))) return false
     const [place, was, is] = [findPlace(path), record.files[path], present.files[path]]
+    if ([was, is].every((file) => !file || file.isShipped)) return false
     if (!place || was?.isWrittenAtWork || own.includes(path)) return true
     const renamed = was && findRenamed(was, path, present)
     if (renamed && (own.includes(renamed) || !(isRelease || isCodeName(path)))) return true

@@ -65,6 +65,7 @@ export const parseDataListing = (output: string): DataListing => {
     ...parseRuns(output),
   }
   const named = new Set([...output.matchAll(/^named (.{1,255})$/gm)].map(([, name]) => name))
+  const shipped = new Set([...output.matchAll(/^shipped (\/.{1,400})$/gm)].map(([, path]) => path))
   const entries = [...output.matchAll(ENTRY)].slice(0, 3 * MOST_FILES)
   for (const [, type, inode, bytes, born, written, changed, path = ''] of entries) {
     const [bornAt, writtenAt] = [Number(born) || 0, Number(written)]
@@ -78,6 +79,7 @@ export const parseDataListing = (output: string): DataListing => {
         bornAt,
         writtenAt,
         changedAt: Number(changed),
+        isShipped: shipped.has(path) || undefined,
         isNamed: named.has(basename(path)) || undefined,
       }
   }
@@ -110,7 +112,7 @@ export const fillShares = <Some extends Pick<DataListing, 'files' | 'shares' | '
 /** With a record, the listing also has each of its files that still exists, and the runs since. */
 export const listData = async (
   reach: MachineAccess,
-  { kind, name, roots, program }: ServiceState,
+  { kind, name, roots, program, packages = [] }: ServiceState,
   record?: Pick<DataRecord, 'now' | 'places' | 'shares' | 'files' | 'container'>,
 ): Promise<DataListing> => {
   const named = kind === 'unit' ? roots.filter(({ scope }) => scope !== 'whole') : []
@@ -120,6 +122,7 @@ export const listData = async (
     const lines = [
       ...flags,
       ...places.map((path) => `place ${path}`),
+      ...packages.map((one) => `package ${one}`),
       ...(known ? [`known ${SYSTEM_FOLDER}`] : []),
       ...Object.keys(known?.files ?? {}).flatMap((path) => [`known ${path}`, `known ${path}-wal`]),
     ]

@@ -106,15 +106,30 @@ list_entries() {
   $limit find -H "$1" -mindepth 1 -maxdepth 1 -type d -exec find {} -xdev -maxdepth 5 ${SKIP} -type f -size +0 -print -quit ';' | head -n ${MOST_OF_EACH}
 }`
 
+/** `list_shipped PACKAGES PATHS` prints the files that these packages have brought, and that nobody has written since. A file of configuration outlasts an upgrade, so its time proves nothing. */
+const LIST_SHIPPED = `list_shipped() {
+  [ -n "$1" ] && [ -n "$2" ] || return 0
+  native=$(dpkg --print-architecture)
+  for package in $1; do
+    for list in "/var/lib/dpkg/info/$package.list" "/var/lib/dpkg/info/$package:$native.list"; do
+      [ -f "$list" ] || continue
+      printf '%s\\n' "$2" | grep -xFf - "$list" | while read -r path; do
+        [ ! -f "$path" ] || [ "$path" -nt "$list" ] || grep -qsxF -- "$path" "\${list%.list}.conffiles" || echo "shipped $path"
+      done
+      break
+    done
+  done
+}`
+
 /**
  * Takes `unit:NAME` or `container:NAME`, the time of its record or `-`, the container of that record, and the places of its
- * program. Its input has lines `place PATH`, `known PATH` for the entries that must be listed if they exist, and maybe `local`.
+ * program. Its input has lines `place PATH`, `package NAME`, `known PATH` for the entries that must be listed if they exist, and maybe `local`.
  */
 export const LIST_DATA = guestScript(
   'data-list',
   `exec 2>/dev/null
 set -f
-${[LIMIT, WHOLE, ON_DISKS, MAY_HOLD_DATA, LIST_RUNS, OF_UNIT, OF_CONTAINER, DESCRIBE, FIND_SERVER].join('\n')}
+${[LIMIT, WHOLE, ON_DISKS, MAY_HOLD_DATA, LIST_RUNS, OF_UNIT, OF_CONTAINER, DESCRIBE, LIST_SHIPPED, FIND_SERVER].join('\n')}
 kind=\${1%%:*} name=\${1#*:} since=$2 former=$3; shift 3
 given=$(cat)
 skips_shares=$(printf '%s\\n' "$given" | grep -x local)
@@ -131,8 +146,9 @@ printf '%s\\n' "$places" | grep . | while read -r place; do echo "place $place";
 rows=$(printf '%s\\n' "$places" | grep . | while read -r place; do list_entries "$place" | describe; done | grep '^entry 8' | sort -u)
 chosen=$(for order in 4,4nr 7,7nr; do printf '%s\\n' "$rows" | sort -k "$order" | head -n ${MOST_OF_EACH}; done
   printf '%s\\n' "$rows" | awk -F / '{ print NF, $0 }' | sort -n | head -n ${MOST_OF_EACH} | cut -d ' ' -f 2-)
-{ printf '%s\\n' "$chosen" | cut -d ' ' -f 8-; printf '%s\\n' "$given" | sed -n 's/^known //p'; } |
-  awk '/^[/]/ { do if (!seen[$0]++) print; while (sub("/[^/]*$", "") && $0 != "") }' | describe
+listed=$({ printf '%s\\n' "$chosen" | cut -d ' ' -f 8-; printf '%s\\n' "$given" | sed -n 's/^known //p'; } | grep '^/')
+printf '%s\\n' "$listed" | awk '/^[/]/ { do if (!seen[$0]++) print; while (sub("/[^/]*$", "") && $0 != "") }' | describe
+list_shipped "$(printf '%s\\n' "$given" | sed -n 's/^package //p')" "$listed"
 if [ "$since" = - ]; then
   find_server "$kind" "$name" | sed 's/^/server /'
   printf '%s\\n' "$places" | grep . | while read -r place; do is_small "$place" || echo large; done

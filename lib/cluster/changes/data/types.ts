@@ -12,6 +12,8 @@ export type DataFile = {
   content?: ContentChecksums | undefined
   /** It was written while its service worked, and not by the installation of a program. */
   isWrittenAtWork?: true | undefined
+  /** A package of the service has brought it, and nobody has written it since. */
+  isShipped?: true | undefined
   /** The top of the program has its name in its code. */
   isNamed?: boolean | undefined
 }

@@ -59,6 +59,7 @@ const service = {
   kind: 'unit',
   name: 'shop.service',
   roots: [],
+  packages: ['shop'],
   program: { places: { '/opt/shop': 'none' } },
 }
 
@@ -199,6 +200,15 @@ test('data that has moved on a share bars the former version and the snapshot', 
   const loss = { how: 'moved', path: '/nas/shop/book/2024/a', elsewhere: 'its share' }
   assert.equal((await inspect()).loss, loss)
   assert.equal(await inspectElsewhere(site, machine, going.earliest + 1), { loss, unread: [] })
+})
+
+test('the files of a package are no data, until somebody writes them', async () => {
+  const install = `printf '/var/lib/shop/%s\\n' app.ru old.ru >/var/lib/dpkg/info/shop.list; settle`
+  const seed = `echo one | tee app.ru old.ru; ${install}`
+  const { inspect } = await play({ seed, off: `rm old.ru; echo two >app.ru; ${install}` })
+  assert.is((await inspect()).loss, undefined)
+  await sh('echo three >app.ru')
+  assert.is(describe((await inspect()).loss), 'converted app.ru')
 })
 
 test('data is untouched only if no entry has changed since the former run ended', async () => {
