@@ -108,14 +108,14 @@ add_login() {
 }
 
 HOOK=/etc/network/if-up.d/jarvis
-HOOK_PLAN="- Add $HOOK to each node. It reconnects the container of Jarvis after a restart of the network."
-# A bridge with a higher index than a port was made after it, and so has lost it. At a boot, no such port exists.
+# With a firewall, the link fwprNpM stands in for the port (pve-common, PVE/Network.pm). At a boot, no port exists yet.
 RECONNECT='#!/bin/sh
-# Reconnects the container of Jarvis to a bridge that was made anew. install.sh --remove deletes this file.
+# Reconnects the container of Jarvis if it has lost its bridge. install.sh --remove deletes this file.
 cd /sys/class/net || exit 0
 for port in veth[0-9]*i[0-9]*; do
-  [ -e "$port" ] && [ -e "$IFACE" ] && [ "$(cat "$IFACE/ifindex")" -gt "$(cat "$port/ifindex")" ] || continue
   vmid=${port#veth}; vmid=${vmid%i*}
+  link=fwpr${vmid}p${port##*i}; [ -e "$link" ] || link=$port
+  [ -e "$link" ] && [ ! -e "$link/master" ] || continue
   settings=$(timeout 5 sed "/^\[/q" "/etc/pve/lxc/$vmid.conf" 2>/dev/null) || continue
   echo "$settings" | grep -q ^#jarvis-install= && echo "$settings" | grep "^net${port##*i}:" | grep -v link_down=1 |
     tr ", " "\n\n" | grep -qxF "bridge=$IFACE" &&
@@ -156,7 +156,7 @@ read_options() {
     [[ -f $checkout/cli/build.ts ]] || wrong 'Name the package: a file from npm pack, or its URL. Or run the install.sh of a checkout.'
   fi
   [[ ! $update || ! $remove$hostname$storage$bridge$vlan$ip$template$restore$ha$evidence$copies$versions$away && $ssh ]] ||
-    wrong '--update keeps your settings. It takes only a package, --vmid, --dry-run and --yes.'
+    wrong '--update changes only the program. It takes only a package, --vmid, --dry-run and --yes.'
   [[ ! $remove || ! $package$hostname$storage$bridge$vlan$ip$template$restore$ha$evidence$copies$versions$away && $ssh ]] ||
     wrong '--remove deletes the whole container. It takes only --vmid, --dry-run and --yes.'
   [[ $ssh || ! $evidence ]] || wrong '--crash-evidence needs the SSH key, so it cannot be used with --no-ssh.'
@@ -390,7 +390,7 @@ install_jarvis() {
   if [[ $unfinished && ($away || $ssh && ! $yes$restore) ]]; then
     say '- Revert the edit or update by which an application fails, if you do not answer its alert within 15 minutes. Most reverts have Undo for a day.'
   fi
-  say "$HOOK_PLAN"
+  [[ ! $ssh ]] || say "- With the SSH key, add $HOOK to each node. It reconnects the container after a restart of the network."
   if [[ $ha ]]; then
     say '- Put the container under HA.'
     [[ -e /etc/pve/corosync.conf ]] || say '  Warning: this node is in no cluster, so no other node can take over.'
@@ -419,7 +419,7 @@ install_jarvis() {
     install_program
     connect
   fi
-  add_hook
+  [[ ! $ssh ]] || add_hook
   if [[ $ha ]] && ! is_ha; then run ha-manager add "ct:$vmid" --state started; fi
   say 'Starting Jarvis'
   inside 'for _ in $(seq 30); do ip -4 route | grep -q ^default && break; sleep 1; done
@@ -438,14 +438,13 @@ update_jarvis() {
   ! grep -q "^#jarvis-install=$id unfinished" "$conf" || die "The installation in container $vmid is unfinished." 'Run install.sh without --update.'
   is_running || die "Container $vmid is not running. Nothing was changed." "Start it: pct start $vmid"
   say "The plan, on the node $node:" \
-    "- Update Jarvis in container $vmid from ${checkout:-the package}. It makes a backup, and goes back if the new version does not work." "$HOOK_PLAN"
+    "- Update Jarvis in container $vmid from ${checkout:-the package}. It makes a backup, and goes back if the new version does not work."
   [[ ! $dry ]] || exit 0
   ask 'Go on?' yes || die 'Nothing was changed.'
   deliver_package
   say 'Updating Jarvis'
   inside 'trap "rm -f /root/jarvis.tgz" EXIT; jarvis update /root/jarvis.tgz'
   cat "$log"
-  add_hook
 }
 
 remove_jarvis() {

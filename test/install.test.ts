@@ -88,16 +88,18 @@ script('after a restart of the network, the hook reconnects only the container o
     write('usr/share/lxc/lxcnetaddbr', '#!/bin/sh\necho "$LXC_NAME: $*"; exit 1')
     const line = `source <(sed '$d' install.sh); node=pve HOOK=$ROOT/hook; rows() { echo node pve -; }
       RECONNECT=$(sed -E "s,/(sys|etc|usr)/,$ROOT&,g" <<<"$RECONNECT"); add_hook; IFACE=vmbr0 $HOOK`
-    const runWithBridge = (index: number): string => {
-      write('sys/class/net/vmbr0/ifindex', `${index}`)
+    const runWith = (...paths: string[]): string => {
+      for (const path of paths) write(`sys/class/net/${path}`, '')
       const env = { PATH: process.env.PATH, ROOT: cwd }
       return execFileSync('bash', ['-c', line], { cwd: root, env, encoding: 'utf8' })
     }
-    assert.is(runWithBridge(3), '')
-    for (const port of ['veth100i0', 'veth100i1', 'veth100i2', 'veth101i0', 'veth102i0'])
-      write(`sys/class/net/${port}/ifindex`, '5')
-    assert.is(runWithBridge(3), '')
-    assert.is(runWithBridge(12), '100: 100 net up veth veth100i0\n')
+    const plugged = '100: 100 net up veth veth100i0\n'
+    assert.is(runWith('vmbr0/mtu'), '')
+    const ports = ['veth100i0', 'veth100i1', 'veth100i2', 'veth101i0', 'veth102i0']
+    assert.is(runWith(...ports.map((port) => `${port}/mtu`)), plugged)
+    assert.is(runWith('veth100i0/master'), '')
+    assert.is(runWith('fwpr100p0/mtu'), plugged)
+    assert.is(runWith('fwpr100p0/master'), '')
   }),
 )
 
