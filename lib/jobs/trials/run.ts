@@ -25,6 +25,7 @@ const REFUSALS = {
   'no-source':
     'Jarvis has no source for the former content of {subject}. It takes only code from a snapshot or backup, because the data there may be outdated.',
   'not-in-backup': 'The snapshot or backup does not have {subject} as it last worked.',
+  edited: '{subject} was edited, and not cut off, so Jarvis does not replace it.',
   'unread-snapshot':
     'Jarvis could not read the files from the snapshot {subject}. It may lack them, or the container may be locked.',
   'still-active':

@@ -281,7 +281,9 @@ export const prepareChange = async (
   const isNamed =
     isRevert &&
     outages.some(({ suspects }) =>
-      suspects?.some((one) => one.evidence === 'named' && isReverted(one, request.changes)),
+      suspects?.some(
+        (one) => one.evidence === 'named' && !one.liesBehind && isReverted(one, request.changes),
+      ),
     )
   const isOfBoot =
     (isNamed && request.changes.every(isOfLostFolders)) ||

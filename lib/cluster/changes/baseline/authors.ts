@@ -69,13 +69,14 @@ ${IS_SEALED}
 function is_old() { return $4 == "f" && $8 <= since + 1 && container($3) == "" }
 function has_rested() { if (!is_old()) return 0; read_neighbours(); return !(above($3) in busy) }
 function has_name_of_code(  name) {
-  if (top($3, data) != "" || $3 ~ /${OWN_SETTINGS}/) return 0
+  if ($3 ~ /${OWN_SETTINGS}/) return 0
   name = tolower($3)
   return name ~ /${CODE}/ || $3 ~ /${TREE}/ || (name ~ /\/s?bin\/[^\/]*$/ && $5 ~ /[57]..$/)
 }
 function is_installed() {
   if (!is_old()) return 0
   if ($3 in loaded) return 1
+  if (top($3, data) != "") return 0
   read_neighbours()
   return !(kind($3) in busy) && (is_sealed() || has_name_of_code())
 }`

@@ -39,6 +39,15 @@ export const dropData = (
 export const isCutInDoubt = (one: FileDifference): boolean =>
   one.how === 'changed' && one.lacking > 0 && !one.former && one.loadedBy.length === 0
 
+/** A request names only the path. Former content brings its owner and mode along, and without it, only those go back. */
+const keepOnePerPath = (groups: readonly FileDifference[]): FileDifference[] =>
+  groups.filter((one) => {
+    const twins = groups.filter(({ path }) => path === one.path)
+    const changed = twins.find(({ how }) => how === 'changed')
+    if (!changed || !twins.some(({ how }) => how === 'closed')) return true
+    return (one === changed) === (changed.lacking === 0)
+  })
+
 /** What an application has written is no difference. The copy of such a file would lack that work, so it is no source. */
 export const withoutCopiedData = (
   groups: readonly FileDifference[],
@@ -47,10 +56,11 @@ export const withoutCopiedData = (
 ): FileDifference[] => {
   const doubtful = groups.filter((one) => one.isBeside || isCutInDoubt(one))
   const settings = dropData(doubtful, changes, machine)
-  return groups.flatMap((one) => {
+  const open = groups.flatMap((one) => {
     if (!doubtful.includes(one) || settings.includes(one)) return one
     return one.how === 'changed' ? [] : { ...one, lacking: one.count, former: undefined }
   })
+  return keepOnePerPath(open)
 }
 
 /** The node never mounts the disk of a VM. */

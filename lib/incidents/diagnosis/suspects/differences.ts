@@ -3,7 +3,6 @@
 import { basename } from 'node:path'
 import { minutes } from '../../../base/clock.ts'
 import { isBelow } from '../../../base/sanitize.ts'
-import { isOfAccess } from '../../../cluster/changes/access-words.ts'
 import { isCutInDoubt } from '../../../cluster/changes/baseline/backups.ts'
 import { splitPath } from '../../../cluster/changes/baseline/containers.ts'
 import {
@@ -208,20 +207,6 @@ const groupRelated = (related: readonly FileDifference[], inquiry: DifferenceInq
   return groups.map(({ all, naming }) => toChange(all, naming, true, hasSource(all[0]!, inquiry)))
 }
 
-/** An error names only the first closed path, and Jarvis cannot know all that a service opens. What guards access needs evidence of its own. */
-const wasClosedWith = (
-  one: FileDifference,
-  known: readonly FileDifference[],
-  recorded: readonly OpenChange[],
-): boolean =>
-  one.how === 'closed' &&
-  one.lacking === 0 &&
-  !isOfAccess(one.path) &&
-  [
-    ...known.filter(({ how }) => how === 'closed'),
-    ...recorded.filter(({ how, naming }) => how === 'permissions' && naming > 0),
-  ].some(({ at }) => Math.abs(at - one.at) <= ROUNDING_MS)
-
 /** An edit of a file says nothing about the permissions of the folders above it. */
 const covers = (
   { path, movedTo = path, how }: FileDifference,
@@ -280,8 +265,7 @@ export const joinDifferences = (
       ? isUnreadable(one, inquiry)
       : rateNaming(one, inquiry) > (mayBeData(one) ? 1 : 0) &&
         (hasSource(one, inquiry) || inquiry.flaw?.kind.startsWith('missing') === true)
-  const known = open.filter((one) => isNamed(one) || isUsed(one, inquiry))
-  const related = open.filter((one) => known.includes(one) || wasClosedWith(one, known, recorded))
+  const related = open.filter((one) => isNamed(one) || isUsed(one, inquiry))
   const kept = recorded.filter((change) => !related.some((one) => givesWay(change, one, inquiry)))
   const found = [...kept, ...groupRelated(related, inquiry)]
   // Jarvis cannot know all that a service opens, so the other losses are suspects if it fails and nothing else has changed.

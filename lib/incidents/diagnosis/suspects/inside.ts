@@ -33,7 +33,7 @@ import { type OpenChange, ROUNDING_MS } from './inquiry.ts'
 import { isNewKernel } from './node.ts'
 import { listOpenChanges } from './open-changes.ts'
 import { compareSuspects } from './rank.ts'
-import { canFollow, findFurthest, joinClosed, toNextError } from './together.ts'
+import { canFollow, findFurthest, joinClosed, listParts, toNextError } from './together.ts'
 import type { Candidate, FailingProblem } from './types.ts'
 
 /** `isOfNeed`: the change belongs to a service that the failing one needs. */
@@ -308,12 +308,13 @@ export const listInsideSuspects = (problem: FailingProblem, scene: OutageScene):
   const furthest = findFurthest(listVain(problem.object, problem, scene))
   const present = listCandidates(problem, scene)
   if (!furthest) return joinClosed(present.sort(compareSuspects))
-  const follows = (one: Candidate): boolean =>
-    one.machine === problem.object && canFollow(one, furthest)
   const named = listCandidates(problem, scene, toNextError(furthest)).filter(
-    (one) => one.evidence === 'named' && follows(one),
+    (one) => one.evidence === 'named' && one.machine === problem.object && canFollow(one, furthest),
   )
+  const parts = named.flatMap(listParts)
   return joinClosed([...present, ...named].sort(compareSuspects)).map((one) =>
-    follows(one) ? { ...one, liesBehind: furthest.reverted } : one,
+    canFollow(one, furthest) && listParts(one).some((part) => parts.includes(part))
+      ? { ...one, liesBehind: furthest.reverted }
+      : one,
   )
 }

@@ -55,6 +55,7 @@ export const rankSuspects = (candidates: readonly Candidate[]): Suspect[] => {
     .filter((one) => !surplus.includes(one))
     .map(({ isOwn, naming, hasNotHelped, ...suspect }, index) => ({
       ...suspect,
-      isCause: index === 0 && !hasNotHelped && standsOut(ranked[0]!, ranked),
+      // Jarvis' own revert may have caused the error that names a change behind it.
+      isCause: index === 0 && !hasNotHelped && !suspect.liesBehind && standsOut(ranked[0]!, ranked),
     }))
 }

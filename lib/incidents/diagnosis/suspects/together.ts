@@ -22,8 +22,11 @@ const isJoinable = (one: Suspect): boolean =>
 /** `change_revert` takes no more. */
 export const MOST_TOGETHER = 50
 
-const isClosed = (one: Suspect): boolean =>
-  isJoinable(one) && (one.how === 'permissions' || one.difference?.how === 'closed')
+/** The same command may have closed other paths on purpose, so each needs a tie to the failure of its own. */
+const isClosed = (one: Candidate): boolean =>
+  isJoinable(one) &&
+  (one.how === 'permissions' || one.difference?.how === 'closed') &&
+  (one.isOwn === true || one.evidence === 'named')
 
 const join = (all: readonly Candidate[]): Candidate => {
   const [lead] = all
@@ -31,7 +34,7 @@ const join = (all: readonly Candidate[]): Candidate => {
   // The record may have a path for one service, while another knows it only from the baseline.
   const others = all.filter(({ subject }) => !paths.includes(subject))
   const changes = [...new Set(others.flatMap((one) => one.changes))]
-  if (changes.length + paths.length === listParts(lead!).length) return lead!
+  if (all.length === 1 || changes.length + paths.length === listParts(lead!).length) return lead!
   return {
     ...lead!,
     changes,

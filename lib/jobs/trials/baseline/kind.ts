@@ -92,12 +92,11 @@ const requirePlainFiles = (at: InGuest, group: Group): void => {
 const requireApart = (request: TrialRequest, groups: readonly Group[]): void => {
   const other = request.changes.find(({ kind }) => kind !== 'files')
   if (other) throw refuse('kind', `Change ${other.id} is not one of files, so revert it by itself.`)
-  const places = groups
-    .filter(({ how }) => how !== 'closed')
-    .flatMap(({ path, movedTo = path }) => [path, movedTo])
   const entangled = listSubjects(request).find(
-    ({ path }) =>
-      places.some((place) => isBelow(path, place)) ||
+    ({ path, isOfContent }) =>
+      groups
+        .filter(({ how }) => isOfContent || how !== 'closed')
+        .some((one) => isBelow(path, one.path) || isBelow(path, one.movedTo ?? one.path)) ||
       (request.guest.ref.kind === 'node' && findArea(path)),
   )
   if (entangled)

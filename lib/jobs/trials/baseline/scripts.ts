@@ -52,6 +52,13 @@ const BUILD = `build() {
     done
 }`
 
+/** Without a checksum or a copy, only a shorter size has made a file a difference. It is damaged only if the rest is as it was. */
+const FIND_EDITED = `find_edited() {
+  awk -F "$tab" '$1 == "changed" && $4 == "f" && $13 ~ /backup|program/ && $16 == "" { print $3 }' chosen | while IFS= read -r path; do
+    is_cut "$(stat -c %s "$path")" "$folder/new$path" "$path" || { echo "$path"; exit; }
+  done
+}`
+
 /**
  * Takes the folder of the job, the time for `compare`, and `HOW:PATH` for each group. Files from a backup lie in that folder already.
  * It prints the comparison, and leaves new/ and files/ as `KEEP_FILES` does, a list like that of `KEEP_PERMISSIONS` in `CLOSED`, and the list `moves`.
@@ -59,7 +66,7 @@ const BUILD = `build() {
  */
 export const KEEP_DIFFERENCES = guestScript(
   'baseline-keep',
-  `${[FILE_FUNCTIONS, COMPARE, UNPACK, BUILD].join('\n')}
+  `${[FILE_FUNCTIONS, COMPARE, UNPACK, BUILD, FIND_EDITED].join('\n')}
 folder=$1 since=$2; shift 2
 give_up() { rm -rf "$folder"; refuse "$@"; }
 fetched=$folder/${FETCHED}
@@ -74,6 +81,7 @@ done
 [ ! -s "$folder/unpacked/.failed" ] || give_up no-download "$(head -n 1 "$folder/unpacked/.failed")"
 awk -F "$tab" '$13 == "copy" { print "copy" $3 }' chosen | each grep -l 'PRIVATE KEY' | cut -c 5- >"$folder/${KEYS_OF_JOB}" || give_up no-room "$folder"
 failed=$(build) || { [ ! -d "$fetched" ] || give_up not-in-backup "$failed"; give_up no-source "$failed"; }
+edited=$(find_edited); [ -z "$edited" ] || give_up edited "$edited"
 rm -rf "$folder/unpacked" "$fetched"
 awk -F "$tab" '$1 == "closed" { if ($4 == "f" && $6 != $10 && length($9) > 3) $9 = substr($9, 2); print $10, $9, $6, $5, $3 }' chosen >"$folder/${CLOSED}/permissions" &&
   awk -F "$tab" '$1 == "moved" && !seen[$2]++ { print $12 FS $2 }' chosen >"$folder/moves" || give_up no-room "$folder"

@@ -311,17 +311,19 @@ for (const programs of ['gnu', 'busybox'] as const)
     const paths = ['/opt/tool/bin/tool', '/opt/tool/lib']
     const describe = (): string => sh(`cd /opt; ${DESCRIBE.replace('app*', 'tool')}`)
     const sound = describe()
-    const keepAfter = async (script: string) => {
+    const keepAfter = async (script: string, rest = '1') => {
       sh(script)
       pack(...paths)
-      sh('cd /opt/tool; rm -r lib; : >bin/tool')
+      sh(`cd /opt/tool; rm -r lib; echo ${rest} >bin/tool`)
       const groups = (await compareSinceStart()).filter(({ path }) => paths.includes(path))
       const part = { since: startedAt(), groups, stops: [] }
       return { part, rule: await listRule(baselineKind.keep(run, part)) }
     }
     sh('cp -a /opt/tool /tmp')
     assert.is((await keepAfter('touch /opt/tool/lib/c.py')).rule, 'not-in-backup')
-    const { part, rule } = await keepAfter('rm -r /opt/tool; cp -a /tmp/tool /opt')
+    const RENEW = 'rm -r /opt/tool; cp -a /tmp/tool /opt'
+    assert.is((await keepAfter(RENEW, 'shortened')).rule, 'edited')
+    const { part, rule } = await keepAfter(RENEW)
     assert.is(rule, 'none')
     const damaged = describe()
     await baselineKind.change(run, part)

@@ -116,13 +116,26 @@ test('what was closed together is one suspect, whether the record or the baselin
     lines: [`[ERROR] Cannot open ${LOG}: Permission denied`],
     changes: [record(1, { path: '/var/lib/db/pages', how: 'permissions', before: file, after })],
     differences: [
-      ...[LOG, '/usr/share/plugins', '/etc/sudoers'].map((path) => differ('closed', path)),
+      ...[LOG, '/var/lib/db/undo', '/root', '/etc/sudoers'].map((path) => differ('closed', path)),
       differ('closed', '/srv/earlier', AT - seconds(9)),
     ],
   }
   assert.equal(list(given), [`${LOG}!`])
-  assert.equal(offer(given), [1, LOG, '/usr/share/plugins'])
+  assert.equal(offer(given), [1, LOG, '/var/lib/db/undo'])
   assert.equal(list({ ...given, jobs: [vain(offer(given))] }), [])
+})
+
+test('closed paths that have nothing to do with the service do not go back together', () => {
+  const differences = ['/usr/share/plugins', '/etc/ssl/private'].map((one) => differ('closed', one))
+  assert.is(offer({ lines: ['[ERROR] Permission denied'], differences }).length, 1)
+})
+
+test('a file that was edited and closed is one suspect, whose button says what goes back', () => {
+  const howWith = (lacking: number) => {
+    const differences = [differ('closed', LOG), { ...differ('changed', LOG), lacking }]
+    return find({ differences }).suspects.map(({ difference }) => difference.how)
+  }
+  assert.equal([howWith(0), howWith(1)], [['changed'], ['closed']])
 })
 
 test('a revert that has led to another error is repeated together with what that error names', () => {
@@ -137,6 +150,8 @@ test('a revert that has led to another error is repeated together with what that
   assert.equal(after(vain([LOG])), [1])
   const first = further(1, [LOG], plugin)
   assert.equal(after(first), [LOG, plugin])
+  assert.not.match(list({ ...given, jobs: [first] }).join(), '!')
+  assert.equal(after(further(1, [LOG], 'login')), [1])
   assert.equal(after(further(2, [LOG, plugin], conf), first), [1, LOG, plugin])
   const late = record(2, { path: LOG, how: 'deleted', before: { ...file, id: 'a' } })
   assert.equal(offer({ ...given, changes: [late], jobs: [first] }), [LOG, plugin])

@@ -133,6 +133,9 @@ test('a recorded change and a difference go back in one job and are undone, unle
     modes.push(sh('echo $(stat -c %a /srv/app/web /srv/app/db/base)'))
   }
   assert.equal(modes, ['700 700\n', '755 755\n', '700 700\n'])
+  const edit = { ...item, path: '/srv/app/db/base/app.conf', how: 'edited', before: undefined }
+  const edits = [{ ...changes[0], items: [edit] }]
+  assert.is(await listRule(baselineKind.plan({ ...request, changes: edits })), 'kind')
   sh('mv /srv/app /srv/app.old')
   assert.is(await listRule(baselineKind.plan({ ...request, differences: ['/srv/app'] })), 'kind')
 })
