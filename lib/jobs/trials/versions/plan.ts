@@ -69,14 +69,19 @@ const planImages = async ({
   )
 }
 
-/** The users of a library are restarted only if nothing else tells which service is meant. */
-const listUnits = (
+/**
+ * The users of a library are restarted only if nothing else tells which service is meant. A unit of the owner has the
+ * package of its program among its libraries, and its data must be compared.
+ */
+export const listUnits = (
   { site, guest, service }: TrialRequest,
   packages: readonly Package[],
 ): ServiceStart[] => {
   const all = site.changes.surveyOf(machineKey(guest.ref))?.services ?? []
   const isChanged = (name: string): boolean => packages.some((one) => one.to && one.name === name)
-  const own = all.filter((one) => one.packages.some(isChanged))
+  const own = all.filter(({ name, packages: ofUnit, libraries }) =>
+    (ofUnit.length === 0 && name === service?.name ? libraries : ofUnit).some(isChanged),
+  )
   const meant = own.length > 0 || service ? own : all.filter((one) => one.libraries.some(isChanged))
   return meant.map(({ kind, name }) => ({ kind, name, how: 'restart' }))
 }

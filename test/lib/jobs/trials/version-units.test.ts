@@ -1,0 +1,26 @@
+/** Which units go back with a package, and so have their data compared first. */
+import * as assert from 'uvu/assert'
+import { listUnits } from '../../../../lib/jobs/trials/versions/plan.ts'
+import { test } from '../../../support/uvu.ts'
+
+const services = [
+  { kind: 'unit', name: 'shop.service', packages: [], libraries: ['shop', 'libssl3'] },
+  { kind: 'unit', name: 'nginx.service', packages: ['nginx'], libraries: ['libssl3'] },
+]
+const list = (name: string, failing: string): string[] =>
+  listUnits(
+    {
+      site: { changes: { surveyOf: () => ({ services }) } },
+      guest: { ref: { kind: 'lxc', node: 'pve', vmid: 101 } },
+      service: { kind: 'unit', name: failing },
+    },
+    [{ name, from: '2', to: '1' }],
+  ).map((one) => one.name)
+
+test('a failing unit of the owner goes back with the package of its program', () => {
+  assert.equal(list('shop', 'shop.service'), ['shop.service'])
+  assert.equal(list('nginx', 'nginx.service'), ['nginx.service'])
+  assert.equal(list('libssl3', 'nginx.service'), [])
+})
+
+test.run()
