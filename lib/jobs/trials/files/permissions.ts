@@ -38,6 +38,9 @@ const listTops = (entries: readonly Entry[]): Entry[] =>
   entries.filter((one) => !entries.some((other) => other !== one && isBelow(one.path, other.path)))
 
 const describe = ({ uid, gid, mode }: FileVersion): string => `owner ${uid}:${gid} and mode ${mode}`
+/** An owner that stays need not be the former one, which a container may not have known. */
+const describeGoal = ({ from, to }: Entry): string =>
+  from.uid === to.uid && from.gid === to.gid ? `mode ${to.mode}` : describe(to)
 const toWords = ({ uid, gid, mode }: FileVersion): string => `${uid}|${gid}|${mode}`
 const pathOf = ({ path }: { path: string }): string => path
 
@@ -72,7 +75,7 @@ const plan: TrialKind<PermissionsPart>['plan'] = async (request) => {
     warnings.push(
       `This also changes what other programs and users of ${node} may do with those files.`,
     )
-  const goals = someOf(tops.map(({ path, to }) => `${path} back to ${describe(to)}`))
+  const goals = someOf(tops.map((one) => `${one.path} back to ${describeGoal(one)}`))
   const below = folders.length > 0 ? ', and does the same for what has changed with it below' : ''
   const calls = tops.map(
     ({ path, from, to }) => `set ${path} from ${describe(from)} to ${describe(to)}`,

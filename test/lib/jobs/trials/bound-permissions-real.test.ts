@@ -94,8 +94,10 @@ test('owner and mode go back on the node, by the ids of the container, and can b
 })
 
 test('an owner that the container has never known stays, and only the mode goes back', async (t) => {
-  await t.revert(await t.plan('chown -R 1000:1000 usb/media; chmod 770 usb/media'))
+  const planned = await t.plan('chown -R 1000:1000 usb/media; chmod 770 usb/media')
+  await t.revert(planned)
   assert.is(t.sh('stat -c "%u %a" usb/media'), '1000 755')
+  assert.match(planned.summary, 'on pve back to mode 755')
 })
 
 test('what the container can change itself is left to it', async (t) => {
