@@ -507,6 +507,25 @@ test('a later baseline does not hide damage from a service that has not started 
   assert.equal(listGroups(late), [])
 })
 
+test('a baseline from a clock that was ahead still counts, and gives way to the next one', () => {
+  const next = Math.floor(Date.now() / 1000) + 365 * 86_400
+  sh(`cd ${BASELINES_IN}; mv $(ls) ${next}; mv /opt/shop/shop /tmp`)
+  assert.equal(listGroups(), ['deleted /opt/shop/shop 1'])
+  sh('mv /tmp/shop /opt/shop')
+  take(50)
+  assert.not.match(sh(`ls ${BASELINES_IN}`), `${next}`)
+})
+
+test('a guest that is restored to an older state goes by the baseline that it had then', () => {
+  sh(`cp -a ${BASELINES_IN} /tmp/older; seq 9 >/srv/site/later`)
+  take(50)
+  sh(`rm -r /srv/site/later ${BASELINES_IN}; cp -a /tmp/older ${BASELINES_IN}`)
+  const provedAt = Math.floor(Date.now() / 1000) - 60
+  assert.equal(listGroups(provedAt), [])
+  sh('rm /opt/shop/shop')
+  assert.equal(listGroups(provedAt), ['deleted /opt/shop/shop 1'])
+})
+
 test('a folder with too many files is left out, and the rest is still compared', () => {
   sh('mkdir -p /srv/photos/all; cd /srv/photos/all; seq 300 | xargs touch')
   sh(TAKE_BASELINE.replaceAll(`${MOST_ENTRIES}`, '200'), 'take', '')
