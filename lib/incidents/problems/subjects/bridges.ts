@@ -109,7 +109,7 @@ const attachGuests: Repair = {
   // Somebody may have taken a guest off the network on purpose.
   needsClick: true,
   overWithinMs: minutes(3),
-  onRealNode: 'in part: with real bridges and ifupdown2, without Proxmox',
+  onRealNode: 'yes, for containers',
 }
 
 const replug: Reasoned = () => ({
