@@ -60,7 +60,7 @@ const meanings = {
   },
   'missing-program': {
     pattern:
-      /locate executable|step EXEC|no module named|cannot find (?:module|package)|command not found|: not found$|executable file not found|loading shared libraries|bad interpreter|must install or update|exec format error|can't locate \S+ in @INC/i,
+      /locate executable|step EXEC.*no such file|no module named|cannot find (?:module|package)|command not found|: not found$|executable file not found|loading shared libraries|bad interpreter|must install or update|exec format error|can't locate \S+ in @INC/i,
     says: [
       'It needs {subject}, which is missing or cannot run.',
       'A program that it needs is missing.',

@@ -5,6 +5,7 @@ import * as assert from 'uvu/assert'
 import { LOGS } from '../../../../lib/cluster/inside/log-script.ts'
 import { parseServices } from '../../../../lib/cluster/inside/parse-services.ts'
 import { findError } from '../../../../lib/incidents/diagnosis/errors/decisive-line.ts'
+import { classifyLine } from '../../../../lib/incidents/diagnosis/errors/flaws.ts'
 import { findSubject } from '../../../../lib/incidents/diagnosis/errors/log-text.ts'
 import { recorded } from '../../../support/recordings.ts'
 
@@ -123,6 +124,13 @@ test('the module that Perl lacks is the subject, and not the first folder that i
   const line =
     "Can't locate PVE/API2Client.pm in @INC (you may need to install the PVE::API2Client module) (@INC entries checked: /etc/perl /usr/share/perl5) at /usr/local/bin/proxmox line 3."
   assert.is(findSubject(line, 'missing-program'), 'PVE/API2Client.pm')
+})
+
+test('a program that cannot be started for lack of processes is not missing', () => {
+  const classify = (why: string) =>
+    classifyLine(`caddy.service: Failed at step EXEC spawning /usr/bin/caddy: ${why}`)
+  assert.is(classify('Resource temporarily unavailable'), undefined)
+  assert.is(classify('No such file or directory'), 'missing-program')
 })
 
 test.run()
