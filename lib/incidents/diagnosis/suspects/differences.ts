@@ -25,6 +25,7 @@ export type DifferenceInquiry = SuspectInquiry & {
   log: string
   failsInside: boolean
   isInBackup?(one: FileDifference): boolean
+  isInData?(one: FileDifference): boolean
   /** Tells whether it lies where a database server of the service keeps its data. */
   isInStore?(one: FileDifference): boolean
 }
@@ -138,6 +139,7 @@ const isUsed = (one: FileDifference, inquiry: DifferenceInquiry): boolean => {
   if (mayBeRenamedByUser(one, inquiry)) return false
   if (splitPath(one.path).container || isHiddenInVolume(one, inquiry)) return true
   if (hasTakenAccounts(one, inquiry)) return true
+  if (one.how === 'closed' && inquiry.isInData?.(one)) return true
   const needsDocker = kind === 'container' || name === 'docker.service'
   if (needsDocker && [...one.loadedBy, one.package ?? ''].some((word) => OF_DOCKER.test(word)))
     return true

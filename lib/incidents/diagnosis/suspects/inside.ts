@@ -33,7 +33,14 @@ import { type OpenChange, ROUNDING_MS } from './inquiry.ts'
 import { isNewKernel } from './node.ts'
 import { listOpenChanges } from './open-changes.ts'
 import { compareSuspects } from './rank.ts'
-import { canFollow, findFurthest, joinClosed, listParts, toNextError } from './together.ts'
+import {
+  canFollow,
+  findFurthest,
+  joinClosed,
+  listParts,
+  toNextError,
+  wasPartOf,
+} from './together.ts'
 import type { Candidate, FailingProblem } from './types.ts'
 
 /** `isOfNeed`: the change belongs to a service that the failing one needs. */
@@ -266,6 +273,10 @@ const listCandidates = (
         ? !(hasAccess && sparesOwner(change, inquiry))
         : !inquiry.isOwnRepair({ earliest: change.earliest, latest: change.at }),
     )
+    const listHolders = ({ path }: { path: string }) =>
+      (changes.versions.dataOf(machine)[known.name] ?? []).filter(({ places }) =>
+        places.some((place) => isBelow(path, place)),
+      )
     for (const change of joinDifferences(recordedChanges, {
       ...inquiry,
       differences,
@@ -274,10 +285,8 @@ const listCandidates = (
       log,
       failsInside,
       isInBackup: (one) => inBackup.includes(one),
-      isInStore: ({ path }) =>
-        (changes.versions.dataOf(machine)[known.name] ?? []).some(
-          ({ hasServer, places }) => hasServer && places.some((place) => isBelow(path, place)),
-        ),
+      isInData: (one) => listHolders(one).length > 0,
+      isInStore: (one) => listHolders(one).some(({ hasServer }) => hasServer),
     }))
       candidates.push({ ...change, machine, isOfNeed })
   }
@@ -312,8 +321,12 @@ export const listInsideSuspects = (problem: FailingProblem, scene: OutageScene):
     (one) => one.evidence === 'named' && one.machine === problem.object && canFollow(one, furthest),
   )
   const parts = named.flatMap(listParts)
+  // While the present error names what has gone back, no other revert can help without it.
+  const isNeeded = present.some((one) => one.evidence === 'named' && wasPartOf(one, furthest))
   return joinClosed([...present, ...named].sort(compareSuspects)).map((one) =>
-    canFollow(one, furthest) && listParts(one).some((part) => parts.includes(part))
+    one.machine === problem.object &&
+    canFollow(one, furthest) &&
+    (isNeeded || listParts(one).some((part) => parts.includes(part)))
       ? { ...one, liesBehind: furthest.reverted }
       : one,
   )

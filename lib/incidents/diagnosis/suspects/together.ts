@@ -73,8 +73,8 @@ export const findFurthest = (newestFirst: readonly VainRevert[]): VainRevert | u
 }
 
 /** The record may learn of a change only after the baseline has shown it, so its path counts too. */
-const wasPartOf = (one: Suspect, { reverted }: VainRevert): boolean =>
-  listParts(one).every((part) => reverted.includes(part)) ||
+export const wasPartOf = (one: Suspect, { reverted }: VainRevert): boolean =>
+  (listParts(one).length > 0 && listParts(one).every((part) => reverted.includes(part))) ||
   (one.kind === 'files' &&
     reverted.some(
       (part) =>

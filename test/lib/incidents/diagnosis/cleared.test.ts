@@ -55,7 +55,7 @@ const find = ({ differences = [], changes = [], lines = [BAD_MAGIC], jobs = [] }
       surveyOf: () => ({ services, files }),
       snapshotsOf: () => [],
       copies: { has: () => true, read: (id) => Buffer.from(`${id}\n`) },
-      versions: { dataOf: () => ({}) },
+      versions: { dataOf: () => ({ [service.name]: [{ places: ['/srv/tables'], files: {} }] }) },
       surveyor: { comparisons: { of: () => ({ files: differences }) } },
     },
   }
@@ -116,12 +116,12 @@ test('what was closed together is one suspect, whether the record or the baselin
     lines: [`[ERROR] Cannot open ${LOG}: Permission denied`],
     changes: [record(1, { path: '/var/lib/db/pages', how: 'permissions', before: file, after })],
     differences: [
-      ...[LOG, '/var/lib/db/undo', '/root', '/etc/sudoers'].map((path) => differ('closed', path)),
+      ...[LOG, '/srv/tables/undo', '/root', '/etc/sudoers'].map((path) => differ('closed', path)),
       differ('closed', '/srv/earlier', AT - seconds(9)),
     ],
   }
   assert.equal(list(given), [`${LOG}!`])
-  assert.equal(offer(given), [1, LOG, '/var/lib/db/undo'])
+  assert.equal(offer(given), [1, LOG, '/srv/tables/undo'])
   assert.equal(list({ ...given, jobs: [vain(offer(given))] }), [])
 })
 
@@ -151,7 +151,9 @@ test('a revert that has led to another error is repeated together with what that
   const first = further(1, [LOG], plugin)
   assert.equal(after(first), [LOG, plugin])
   assert.not.match(list({ ...given, jobs: [first] }).join(), '!')
-  assert.equal(after(further(1, [LOG], 'login')), [1])
+  const vague = [further(1, [LOG], 'login')]
+  assert.equal(after(...vague), [1, LOG])
+  assert.equal(offer({ ...given, lines: ['[ERROR] Aborting'], jobs: vague }), [1])
   assert.equal(after(further(2, [LOG, plugin], conf), first), [1, LOG, plugin])
   const late = record(2, { path: LOG, how: 'deleted', before: { ...file, id: 'a' } })
   assert.equal(offer({ ...given, changes: [late], jobs: [first] }), [LOG, plugin])
