@@ -221,6 +221,18 @@ export const findLoss = (update: DataUpdate): Loss | undefined => {
   return undefined
 }
 
+/** Returns a file that was rewritten at the edge of the stop, where nothing tells a last save from a conversion. */
+export const findDoubtAtStop = (update: DataUpdate): string | undefined => {
+  const { record, present, hasWorked } = update
+  const { began, isOfUpdate, isAtEdge } = dateUpdate(update)
+  if (hasWorked) return undefined
+  return listCounting(present.files, findData(update, began)).find((path) => {
+    const [was, writtenAt] = [record.files[path], findLastWrite(path, present)]
+    if (LOG.test(path) || !isOfUpdate(writtenAt) || !isAtEdge(writtenAt)) return false
+    return !was?.bytes || isConverted(was, present.files[path]!, path, update)
+  })
+}
+
 /** Other machines write to a share at any time, so a loss there is the update's only if the file, its folder or a new file of data dates from its first start, or the file has a new schema. */
 export const hasTraceOfUpdate = (update: DataUpdate, place: string, lost: string): boolean => {
   const { record, present } = update

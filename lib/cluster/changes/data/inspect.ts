@@ -28,7 +28,7 @@ export type FoundData = Record<string, Pick<DataRecord, 'now' | 'places' | 'shar
 
 export type InspectedData = {
   loss: Loss | undefined
-  /** This data outside the machine may be lost, and nothing proves it either way. */
+  /** This data may be lost, and nothing proves it either way. */
   doubtful?: string | undefined
   /** Jarvis cannot compare the data of these services with its state before the update. */
   unrecorded: string[]

@@ -1,7 +1,7 @@
 /** Tells a loss on the disks of a machine from one on a share or in a bind mount, which no snapshot or backup undoes. */
 import { isBelow } from '../../../base/sanitize.ts'
 import type { Machine } from '../../machine.ts'
-import { type DataUpdate, findLoss, hasTraceOfUpdate } from './compare.ts'
+import { type DataUpdate, findDoubtAtStop, findLoss, hasTraceOfUpdate } from './compare.ts'
 import { dropBelow } from './listing.ts'
 import type { DatabaseSite } from './tables/inspect.ts'
 import type { DataListing, DataRecord, Loss } from './types.ts'
@@ -20,7 +20,7 @@ const keepBelow = <Some extends Pick<DataListing, 'files'>>(some: Some, place: s
   files: Object.fromEntries(Object.entries(some.files).filter(([path]) => isBelow(path, place))),
 })
 
-/** A loss outside comes first. `doubtful` names data outside that is unread, or that somebody else may have changed. */
+/** A loss outside comes first. `doubtful` names data that is unread, or that either the update or somebody else has changed. */
 export const placeLoss = (
   site: DatabaseSite,
   machine: Machine,
@@ -44,5 +44,6 @@ export const placeLoss = (
   const proved = losses.find(({ place, loss }) => hasTraceOfUpdate(update, place, loss.path))
   if (proved) return { loss: proved.loss }
   const unread = (record.lacksShares ?? present.lacksShares) && (shares[0] ?? 'its share')
-  return { loss: findLoss({ ...update, ...within }), doubtful: losses[0]?.loss.path ?? unread }
+  const doubtful = losses[0]?.loss.path ?? unread ?? findDoubtAtStop(update)
+  return { loss: findLoss({ ...update, ...within }), doubtful }
 }

@@ -1,7 +1,7 @@
 /** A package is unpacked while its former version still runs, and that version saves its state when it is stopped. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { findLoss } from '../../../../lib/cluster/changes/data/compare.ts'
+import { placeLoss } from '../../../../lib/cluster/changes/data/outside.ts'
 
 const test = suite('a write at the stop of the former version')
 
@@ -10,8 +10,8 @@ const toFiles = (at, sum, form) => {
   const file = { identity: '2.1', bytes: 700, bornAt: 1, writtenAt: at, changedAt: at, content }
   return { '/data/resume': file }
 }
-const judge = (writtenAt, form = 'text') =>
-  findLoss({
+const judge = (writtenAt, form = 'text') => {
+  const update = {
     record: { now: 50, files: toFiles(10, 'a', 'text') },
     present: { files: toFiles(writtenAt, 'b', form), folders: {}, stoppingAt: 100, endedAt: 101 },
     earliest: 50,
@@ -20,10 +20,17 @@ const judge = (writtenAt, form = 'text') =>
     program: [],
     own: [],
     returning: [],
-  })?.how
+  }
+  const { loss, doubtful } = placeLoss({}, { kind: 'qemu' }, update)
+  return loss?.how ?? (doubtful && `doubt about ${doubtful}`)
+}
 
-test('is its own, also if its time lies just before the line of the journal', () => {
-  assert.equal([judge(99.997), judge(100.5)], [undefined, undefined])
+test('is its own', () => {
+  assert.is(judge(100.5), undefined)
+})
+
+test('is in doubt just before the line of the journal, where an updater may have written too', () => {
+  assert.is(judge(99.997), 'doubt about /data/resume')
 })
 
 test('is a conversion if it comes earlier or later, or brings another form', () => {
