@@ -1,6 +1,6 @@
 /** Reads and validates the files of faults. README.md explains the fields. */
 import { readdirSync, readFileSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { parse } from 'yaml'
 import { z } from 'zod'
 import { messageOf } from '../../lib/base/errors.ts'
@@ -102,14 +102,18 @@ export const parseFault = (name: string, text: string, all: GuestFile[]): Fault 
 
 /** Reads the files whose names contain one of the words, or all. Throws with a line for each bad file. */
 export const readFaults = (folder: string, words: string[], all: GuestFile[]): Fault[] => {
-  const files = readdirSync(folder).filter((file) => file.endsWith('.yaml'))
+  const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((file) =>
+    file.endsWith('.yaml'),
+  )
+  const isMeant = (file: string, word: string): boolean =>
+    dirname(file) === dirname(word) && basename(file).includes(basename(word))
   if (files.length === 0) throw new Error(`${folder} has no file that ends in .yaml.`)
   const errors = words
-    .filter((word) => !files.some((file) => file.includes(word)))
+    .filter((word) => !files.some((file) => isMeant(file, word)))
     .map((word) => `No fault in ${folder} has "${word}" in its name.`)
   const faults: Fault[] = []
   for (const file of files.sort()) {
-    if (words.length > 0 && !words.some((word) => file.includes(word))) continue
+    if (!(words.length > 0 ? words : ['']).some((word) => isMeant(file, word))) continue
     try {
       faults.push(
         parseFault(basename(file, '.yaml'), readFileSync(join(folder, file), 'utf8'), all),

@@ -39,6 +39,13 @@ test('the faults of the repository are valid', () => {
   assert.ok(readFaults(join(import.meta.dirname, 'faults'), [], guests).length > 0)
 })
 
+test('a word reaches the faults of a folder only if it begins with that folder', () => {
+  const find = (...words: string[]) =>
+    readFaults(join(import.meta.dirname, 'faults'), words, guests).map(({ name }) => name)
+  assert.equal(find('caddy-frozen', 'node/samba-killed'), ['caddy-frozen', 'app-samba-killed'])
+  assert.throws(() => find('app-samba-killed'), /No fault/)
+})
+
 test('a bad fault is refused with its field', () => {
   assert.throws(() => faultWith({ want: 'fixed' }), /want: .*repaired/)
   assert.throws(() => faultWith({ sais: [] }), /sais/)
