@@ -23,7 +23,7 @@ import {
 } from '../guests/config-writer.ts'
 import { type GuestTarget, guestTarget, requireOperateRole } from '../guests/target.ts'
 import { clusterJobsOf, startsJob } from '../start-job.ts'
-import { listOutages } from './prepare.ts'
+import { listOutages } from './outages.ts'
 
 const BARRIERS = [/\bfirewall=1/, /\btag=\d+/, /\btrunks=[^,]+/, /\blink_down=1/]
 

@@ -2,14 +2,12 @@
 
 import { createHash } from 'node:crypto'
 import { AppError, toAppError } from '../../base/errors.ts'
-import { someOf } from '../../base/format.ts'
-import { refIn, siteOfKey, splitKey } from '../../base/sites.ts'
+import { refIn } from '../../base/sites.ts'
 import { isLostFolder } from '../../cluster/changes/services/compare.ts'
 import type { Change, FaultyFile } from '../../cluster/changes/types.ts'
 import type { ServiceOwner } from '../../cluster/inside/types.ts'
 import { describePlace, machineKey } from '../../cluster/machine.ts'
-import { meaningOf } from '../../incidents/diagnosis/reasons.ts'
-import { listSuspects, type Outage, type Suspect } from '../../incidents/diagnosis/record.ts'
+import { listSuspects } from '../../incidents/diagnosis/record.ts'
 import { fingerprintOf, seeGuest } from '../../jobs/steps/guest-mark.ts'
 import { planStarts } from '../../jobs/trials/expected.ts'
 import { planMounts } from '../../jobs/trials/files/mounts.ts'
@@ -19,23 +17,14 @@ import { planNodeParts } from '../../jobs/trials/node/plan.ts'
 import { refuse } from '../../jobs/trials/run.ts'
 import { toOwner } from '../../jobs/trials/services.ts'
 import { identifyChanges, isContested } from '../../jobs/trials/taken-back.ts'
-import type {
-  InGuest,
-  PlannedTrialPart,
-  ServiceStart,
-  TrialRequest,
-} from '../../jobs/trials/types.ts'
+import type { InGuest, PlannedTrialPart, TrialRequest } from '../../jobs/trials/types.ts'
 import { findBackups } from '../backups/find-backups.ts'
-import {
-  type OnBehalfOf,
-  type Plan,
-  type PreparedAction,
-  refusal,
-  type ToolContext,
-} from '../define-tool.ts'
+import { type OnBehalfOf, type PreparedAction, refusal, type ToolContext } from '../define-tool.ts'
 import type { MachineArgs } from '../inside/machine-input.ts'
 import { reachMachine, requireApplication } from '../inside/reach.ts'
 import { clusterJobsOf, startsJob } from '../start-job.ts'
+import { hasCrashed, isReverted, listOutages, mayEndByItself } from './outages.ts'
+import { toPlan } from './plan.ts'
 import { planReturn } from './revert-return.ts'
 
 const findChanges = ({ site, guest }: InGuest, ids: readonly number[]): Change[] => {
@@ -91,92 +80,6 @@ const planParts = async (request: TrialRequest): Promise<PlannedTrialPart[]> => 
   throw new AppError('conflict', text, { code: 'nothing-to-mend', details: { rule: 'state' } })
 }
 
-const isReverted = (suspect: Suspect, changes: readonly Change[]): boolean =>
-  changes.some(({ id }) => suspect.changes.includes(id) || suspect.smallest?.changes.includes(id))
-
-/** A mistake in a file stays, and a service that relapses has worked after each start so far. */
-const mayEndByItself = ({ diagnoses: [first], suspects = [] }: Outage, isNamed: boolean): boolean =>
-  !(first && meaningOf(first.reason).seemsToWork) &&
-  !suspects.some(({ evidence }) => evidence === 'relapse') &&
-  !(isNamed && first?.flaw?.kind === 'bad-config')
-
-/** Lists the outages that blame one of the changes, or the service. */
-export const listOutages = (
-  context: ToolContext,
-  {
-    guest,
-    changes,
-    service,
-    script,
-  }: Pick<TrialRequest, 'guest' | 'changes' | 'service' | 'script'>,
-  starts: readonly ServiceStart[],
-): Outage[] =>
-  (context.incidents?.active() ?? []).flatMap(({ object, outage }) => {
-    if (!outage || siteOfKey(object) !== context.site) return []
-    const isHere = splitKey(object).key === machineKey(guest.ref)
-    const blamed = outage.diagnoses.flatMap((one) => [
-      isHere ? one.service : undefined,
-      one.failedNeed?.machine === machineKey(guest.ref) ? one.failedNeed.service : undefined,
-    ])
-    const isMeant =
-      (script && !service && isHere && outage.checks.length > 0) ||
-      outage.suspects?.some((one) => isReverted(one, changes)) ||
-      blamed.some(
-        (one) => one && (service ? [service] : starts).some(({ name }) => name === one.name),
-      )
-    return isMeant ? outage : []
-  })
-
-const toPlan = (
-  guest: InGuest['guest'],
-  parts: readonly PlannedTrialPart[],
-  starts: readonly ServiceStart[],
-  outages: readonly Outage[],
-  isLook: boolean,
-): Plan => {
-  const started = parts[0]?.kind === 'rules' ? starts.filter(({ how }) => how !== 'none') : starts
-  const names = someOf([...new Set(started.map(({ name }) => name))], 6)
-  const losses = parts.flatMap(({ goes }) => goes ?? [])
-  const then = names
-    ? `It then starts ${names} and what has failed with it, checks the whole application`
-    : `${guest.ref.kind === 'node' ? 'Jarvis' : 'It'} then runs the checks`
-  const isUndo = parts[0]?.kind === 'undo'
-  const isGuarded = parts.some(({ kind }) => kind === 'guard')
-  const isReinstall = parts[0]?.kind === 'reinstall'
-  const stays = parts.some((one) => one.stays)
-  const wayBack = parts.every(({ kind }) => kind === 'edits')
-    ? 'Only the files can be put back, and not the data that a service changes with them, as in a migration'
-    : 'Jarvis keeps the present state, and the job says where'
-  const summaries = parts
-    .map(({ summary }) => summary)
-    .filter(Boolean)
-    .join(' ')
-  const running = started.filter((one) => !hasCrashed(one, outages)).map(({ name }) => name)
-  const dropping = isGuarded ? guest.label : someOf([...new Set(running)], 6)
-  const isOfNode = guest.ref.kind === 'node' && starts.length === 0
-  const works = isOfNode ? 'All that works now still works.' : 'The service works again.'
-  const ending =
-    isUndo || isReinstall || parts[0]?.kind === 'deleted' || stays
-      ? 'and leaves that version in place even if it fails'
-      : `and undoes its change if this has ${isOfNode ? 'broken an application' : 'not helped'}. If Jarvis cannot tell, it undoes nothing`
-  return {
-    title: `${(parts.find(({ goes }) => goes) ?? parts[0]!).title} ${describePlace(guest)}`,
-    button: isUndo ? 'Undo' : parts.find(({ button }) => button)?.button,
-    before: `${guest.label} is running.`,
-    summary: isGuarded || isLook ? summaries : `${summaries} ${then}, ${ending}.`,
-    calls: parts.flatMap(({ calls }) => calls),
-    expected: isUndo ? 'The replaced version is back.' : works,
-    undo: isReinstall || stays ? 'none' : wayBack,
-    goes:
-      losses.concat(dropping ? `Open connections to ${dropping} may drop` : []).join('. ') ||
-      'Nothing',
-    keepsData: losses.length === 0,
-    warnings: [...new Set(parts.flatMap(({ warnings = [] }) => warnings))],
-    listings: parts.flatMap(({ listings = [] }) => listings),
-    differences: parts.flatMap(({ differences = [] }) => differences),
-  }
-}
-
 type Arguments = Pick<
   TrialRequest,
   | 'packages'
@@ -221,11 +124,6 @@ const listReverted = ({ path, changes = [], differences = [] }: Arguments): (num
 
 const isOfLostFolders = (change: Change): boolean =>
   change.kind === 'files' && change.items.every(isLostFolder)
-
-const hasCrashed = ({ name }: ServiceOwner, outages: readonly Outage[]): boolean =>
-  outages.some(({ diagnoses }) =>
-    diagnoses.some((one) => one.cause === 'crashed' && one.service?.name === name),
-  )
 
 export const prepareChange = async (
   context: ToolContext,

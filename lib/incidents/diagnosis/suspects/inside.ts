@@ -1,6 +1,5 @@
 /** Finds the files, packages and images that have changed since a service worked. */
 
-import { minutes } from '../../../base/clock.ts'
 import { isKeyOf, keyOf, parseKey } from '../../../base/keys.ts'
 import { isBelow, nameOf } from '../../../base/sanitize.ts'
 import {
@@ -14,80 +13,26 @@ import { findArea, isLeftToBaseline } from '../../../cluster/changes/node-files.
 import type { ServiceState } from '../../../cluster/changes/services/types.ts'
 import type { Change, TimeSpan } from '../../../cluster/changes/types.ts'
 import { machineOf } from '../../../cluster/checks/define.ts'
-import type { ExaminedService, Inside, ServiceOwner } from '../../../cluster/inside/types.ts'
+import type { ExaminedService, ServiceOwner } from '../../../cluster/inside/types.ts'
 import { findGuest } from '../../../cluster/state/find-guest.ts'
 import { isMachineKey } from '../../../cluster/state/machines.ts'
 import { findError, type ServiceError } from '../errors/decisive-line.ts'
-import type { Flaw } from '../errors/flaws.ts'
 import { isListedIn } from '../evidence/groups.ts'
 import { listNeedStates } from '../evidence/need-states.ts'
 import { examinedIn, isSameService, serviceOf } from '../evidence/target.ts'
 import { listNeeded } from '../needs.ts'
 import { meaningOf } from '../reasons.ts'
-import { type Diagnosis, listDiagnoses, listSuspects, type Suspect } from '../record.ts'
+import type { Diagnosis, Suspect } from '../record.ts'
 import type { OutageScene } from '../scene.ts'
-import { hasReadItsData, listVain, sparesOwner } from './cleared.ts'
+import { hasReadItsData, sparesOwner } from './cleared.ts'
 import { joinDifferences } from './differences.ts'
 import { findNewPort, judgeEffect } from './effect.ts'
-import { type OpenChange, ROUNDING_MS } from './inquiry.ts'
+import { ROUNDING_MS } from './inquiry.ts'
 import { isNewKernel } from './node.ts'
+import { findFailedLoad, findPassedAt, recallFailedLoad } from './onset.ts'
 import { listOpenChanges } from './open-changes.ts'
-import { compareSuspects } from './rank.ts'
-import {
-  canFollow,
-  findFurthest,
-  joinClosed,
-  listParts,
-  toNextError,
-  wasPartOf,
-} from './together.ts'
 import type { Candidate, FailingProblem } from './types.ts'
-
-/** `isOfNeed`: the change belongs to a service that the failing one needs. */
-type Involved = OpenChange & { machine: string; isOfNeed: boolean }
-
-/** `failedLoadAt`: the start or reload with which the service has not worked, if that is how it has failed. Times in ms. */
-type Onset = { since: number; failedLoadAt: number | undefined; flaw: Flaw | undefined }
-
-const SHORTLY_MS = minutes(30)
-
-/** A new version can bring any error, while a file that the error does not name can bring only some. */
-const fitsFlaw = ({ kind, how, subject }: Involved, flaw: Flaw | undefined): boolean => {
-  if (how === 'permissions' || how === 'unproved') return false
-  if (!flaw || flaw.kind === 'other') return true
-  if (flaw.kind === 'stale-lock' || flaw.kind === 'port-taken') return false
-  const isProgram = kind !== 'files' || /\/s?bin\//.test(subject)
-  if (isProgram || flaw.kind === 'login-refused') return true
-  if (flaw.kind === 'bad-config') return !flaw.subject
-  return flaw.kind !== 'damaged-data' && /\/systemd\/|compose/.test(subject)
-}
-
-const weigh = (
-  change: Involved,
-  { since, failedLoadAt, flaw }: Onset,
-): Suspect['evidence'] | undefined => {
-  if (change.naming > 0) return 'named'
-  const wasLoaded = failedLoadAt !== undefined && change.earliest <= failedLoadAt + ROUNDING_MS
-  if (wasLoaded && change.isOwn && !change.isOfNeed && fitsFlaw(change, flaw)) return 'first-start'
-  const isRecent = change.at > since - SHORTLY_MS && change.earliest <= since + ROUNDING_MS
-  if (!isRecent || flaw?.kind === 'stale-lock' || flaw?.holder) return undefined
-  return change.isOfNeed ? 'needed' : 'nearby'
-}
-
-export const weighChanges = (
-  changes: readonly Involved[],
-  onset: Onset,
-  observe?: (suspect: Candidate) => Pick<Suspect, 'effect' | 'newPort'>,
-): Candidate[] =>
-  changes.flatMap((change) => {
-    const { earliest, isOfNeed, ...rest } = change
-    const evidence = weigh(change, onset)
-    if (!evidence) return []
-    const suspect: Candidate = { ...rest, evidence }
-    if (evidence === 'first-start') suspect.failedLoadAt = onset.failedLoadAt
-    // The failure of its client says nothing about a service that is needed.
-    return isOfNeed ? suspect : { ...suspect, ...observe?.(suspect) }
-  })
+import { type Involved, weighChanges } from './weigh.ts'
 
 /** With these findings, no file or version of the service is at fault. */
 const isExplained = ({ reason, cause, failedNeed }: Diagnosis): boolean =>
@@ -104,41 +49,6 @@ const mayReachApplications = (change: Change): boolean =>
     ? change.items.some(({ path }) => [undefined, 'name', 'dns', 'mounts'].includes(findArea(path)))
     : !isNewKernel(change)
 
-const SIGKILL = 9
-
-const wasKilled = ({ name }: ServiceOwner, { units = [], containers = [] }: Inside): boolean =>
-  units.some(
-    (one) => one.name === name && one.end?.result === 'signal' && one.end.status === SIGKILL,
-  ) ||
-  containers.some((one) => one.name === name && one.exitCode === 128 + SIGKILL && !one.isLooping)
-
-/**
- * Returns the start with which the service has failed (ms). A start that is merely slow has not failed. A start during
- * an outage has not begun that outage, and so does not change the verdict on the former start.
- */
-const findFailedLoad = (
-  diagnosis: Diagnosis,
-  inside: Inside,
-  times: { loadedAt: number; since: number; formerFailedLoadAt: number | undefined },
-): number | undefined => {
-  const { cause, service, flaw, reason } = diagnosis
-  const { loadedAt, since, formerFailedLoadAt } = times
-  if (cause === 'stopped' || reason === 'ended' || wasKilled(service!, inside)) return undefined
-  if (cause === 'crashed' || flaw) return loadedAt
-  return cause !== 'starting' && loadedAt <= since + ROUNDING_MS ? loadedAt : formerFailedLoadAt
-}
-
-/** The open incident keeps the failed start, also across a restart of Jarvis. */
-const recallFailedLoad = (
-  { kind, object }: FailingProblem,
-  service: ServiceOwner,
-  scene: OutageScene,
-): number | undefined => {
-  const open = scene.openOn?.(kind, object) ?? []
-  const incident = open.find((one) => isSameService(listDiagnoses(one)[0]?.service, service))
-  return listSuspects(incident ?? {}).find((one) => one.failedLoadAt)?.failedLoadAt
-}
-
 /** A unit without a port of its own, such as Docker's, can still fail by a file or package of the whole guest. */
 const toUnrecorded = ({ kind, name }: ServiceOwner): ServiceState => ({
   kind,
@@ -148,12 +58,6 @@ const toUnrecorded = ({ kind, name }: ServiceOwner): ServiceState => ({
   libraries: [],
   versions: {},
 })
-
-/** Returns when the service last worked (ms), or 0. */
-export const findPassedAt = ({ outage, object }: FailingProblem, scene: OutageScene): number =>
-  outage?.passedAt ??
-  examinedIn(scene.inside?.(object), outage?.diagnoses[0]?.service)?.workedAt ??
-  0
 
 const listNewLines = (examined: ExaminedService | undefined, passedAt: number): string =>
   (examined?.log ?? [])
@@ -185,7 +89,7 @@ const listStates = (machine: string, { snapshot, changes }: OutageScene): { at: 
 }
 
 /** `nextError` takes the place of the present error. */
-const listCandidates = (
+export const listCandidates = (
   problem: FailingProblem,
   scene: OutageScene,
   nextError?: ServiceError,
@@ -309,25 +213,5 @@ const listCandidates = (
   }
   return weighChanges(candidates, { since, flaw, failedLoadAt }, observe).map((one) =>
     isKeyOf('node', one.machine) ? { ...one, isOfService: true } : nameOnNode(one, scene),
-  )
-}
-
-/** A revert that has led to another error was undone, so only its job still has the error that names the second fault. */
-export const listInsideSuspects = (problem: FailingProblem, scene: OutageScene): Candidate[] => {
-  const furthest = findFurthest(listVain(problem.object, problem, scene))
-  const present = listCandidates(problem, scene)
-  if (!furthest) return joinClosed(present.sort(compareSuspects))
-  const named = listCandidates(problem, scene, toNextError(furthest)).filter(
-    (one) => one.evidence === 'named' && one.machine === problem.object && canFollow(one, furthest),
-  )
-  const parts = named.flatMap(listParts)
-  // While the present error names what has gone back, no other revert can help without it.
-  const isNeeded = present.some((one) => one.evidence === 'named' && wasPartOf(one, furthest))
-  return joinClosed([...present, ...named].sort(compareSuspects)).map((one) =>
-    one.machine === problem.object &&
-    canFollow(one, furthest) &&
-    (isNeeded || listParts(one).some((part) => parts.includes(part)))
-      ? { ...one, liesBehind: furthest.reverted }
-      : one,
   )
 }

@@ -9,7 +9,7 @@ import { isSameService } from '../evidence/target.ts'
 import { listDiagnoses } from '../record.ts'
 import type { OutageScene } from '../scene.ts'
 import { type OpenChange, ROUNDING_MS } from './inquiry.ts'
-import { findPassedAt } from './inside.ts'
+import { findPassedAt } from './onset.ts'
 import { listOpenChanges } from './open-changes.ts'
 import type { Candidate, FailingProblem } from './types.ts'
 

@@ -6,7 +6,7 @@ import { groupFailingChecks } from '../evidence/groups.ts'
 import { meaningOf } from '../reasons.ts'
 import { listDiagnoses, type Outage, type Suspect } from '../record.ts'
 import type { OutageScene } from '../scene.ts'
-import { findPassedAt } from './inside.ts'
+import { findPassedAt } from './onset.ts'
 import { dropReverted } from './reverted.ts'
 import type { FailingProblem } from './types.ts'
 

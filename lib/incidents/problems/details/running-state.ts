@@ -9,7 +9,7 @@ import { isListedIn } from '../../diagnosis/evidence/groups.ts'
 import { examinedIn, isSameService } from '../../diagnosis/evidence/target.ts'
 import { describePast } from '../../diagnosis/reasons.ts'
 import { isStrong, listDiagnoses, listSuspects } from '../../diagnosis/record.ts'
-import { findPassedAt } from '../../diagnosis/suspects/inside.ts'
+import { findPassedAt } from '../../diagnosis/suspects/onset.ts'
 import {
   describeStateDifferences,
   isOfDocker,

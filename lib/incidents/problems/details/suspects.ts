@@ -9,7 +9,7 @@ import {
   type Restraint,
 } from '../../diagnosis/record.ts'
 import { findWorkedAt, UNSEEN_MS } from '../../diagnosis/suspects/around.ts'
-import { findPassedAt } from '../../diagnosis/suspects/inside.ts'
+import { findPassedAt } from '../../diagnosis/suspects/onset.ts'
 import { isRemoval } from '../../diagnosis/suspects/rank.ts'
 import { listUpdatesBefore } from '../../diagnosis/suspects/updates.ts'
 import {

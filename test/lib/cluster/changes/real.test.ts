@@ -12,13 +12,11 @@ import { createFileCopies } from '../../../../lib/cluster/changes/copies.ts'
 import { readDifference } from '../../../../lib/cluster/changes/difference.ts'
 import { createInsides } from '../../../../lib/cluster/inside/insides.ts'
 import { diagnoseState } from '../../../../lib/incidents/diagnosis/state.ts'
-import {
-  listInsideSuspects,
-  weighChanges,
-} from '../../../../lib/incidents/diagnosis/suspects/inside.ts'
+import { listInsideSuspects } from '../../../../lib/incidents/diagnosis/suspects/after-revert.ts'
 import { listOpenChanges } from '../../../../lib/incidents/diagnosis/suspects/open-changes.ts'
 import { rankSuspects } from '../../../../lib/incidents/diagnosis/suspects/rank.ts'
 import { findRejection } from '../../../../lib/incidents/diagnosis/suspects/rejection.ts'
+import { weighChanges } from '../../../../lib/incidents/diagnosis/suspects/weigh.ts'
 import { openTestDb } from '../../../support/database.ts'
 import { suiteNeeding } from '../../../support/requirements.ts'
 import { bootSystem, noSystemd } from '../../../support/systemd.ts'
