@@ -351,6 +351,8 @@ install_jarvis() {
   local unfinished=1 line warning net_options=$bridge$vlan$ip
   if [[ $id ]]; then
     grep -q "^#jarvis-install=$id unfinished" "$conf" || unfinished=''
+    # The owner has answered the question about the SSH key in the first run.
+    [[ $unfinished ]] || grep -qs " jarvis-$id\$" /etc/pve/priv/authorized_keys || ssh=''
     [[ $unfinished || ! $restore ]] || die "Container $vmid has a Jarvis already. Nothing was changed." 'To restore into a new container, add a free --vmid.'
     storage=$(setting rootfs | cut -d: -f1)
     [[ $bridge$vlan ]] || vlan=$(setting net0 | sed -n 's/.*,tag=\([0-9]*\).*/\1/p')

@@ -36,17 +36,18 @@ for name in choose check_version create is_running install_program authorize add
   run rows setting ip ssh pveum perl openssl; do eval "$name() { :; }"; done
 inside() { say "inside: $*" && say 'restrict,pty ssh-ed25519 AAAA' http://jarvis:4000 >"$log"; }
 mkdir bridge
+[[ ! -v INSTALLED ]] || { id=x conf=conf; echo '#jarvis-install=x (' >conf; setting() { echo bridge=../../..$PWD; }; }
 node=pve secret=x arch=amd64 vmid=101 files=@libsql/linux-x64-gnu/ log=log bridge=../../..$PWD
 install_jarvis
 `
 
 /** What a terminal shows during an installation in which `answers` are typed. */
-const dialogue = (options: string, answers: readonly string[] = []): Promise<string> =>
+const dialogue = (options: string, answers: readonly string[] = [], env = {}): Promise<string> =>
   withFolder((cwd) => {
     writeFileSync(join(cwd, 'run.sh'), WITHOUT_NODE)
     return execFileSync('script', ['-qec', `bash run.sh ${options}`, '/dev/null'], {
       cwd,
-      env: { PATH: process.env.PATH, SCRIPT: join(root, 'install.sh') },
+      env: { PATH: process.env.PATH, SCRIPT: join(root, 'install.sh'), ...env },
       input: answers.map((answer) => `${answer}\n`).join(''),
       encoding: 'utf8',
     })
@@ -264,5 +265,15 @@ onTerminal('the plan says what becomes of crash evidence', async () => {
   assert.not.match(unattended, planned)
   assert.match(unattended, 'add --crash-evidence')
 })
+
+script(
+  'a second run adds no hook to the nodes of an owner who has declined the SSH key',
+  async () => {
+    assert.match(await dialogue('--dry-run'), 'With the SSH key, add')
+    const again = await dialogue('--dry-run', [], { INSTALLED: 'yes' })
+    assert.match(again, 'Restart Jarvis in container 101')
+    assert.not.match(again, 'With the SSH key, add')
+  },
+)
 
 script.run()
