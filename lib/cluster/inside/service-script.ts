@@ -79,11 +79,14 @@ const RAN_BEFORE_BOOT = `ran_before_boot() {
 /** SD_MESSAGE_UNIT_FAILED, which systemd also logs if a start ends at a unit that it requires. */
 const START_FAILED = 'be02cf6855d2428ba40df7e9d022f03d'
 
-/** A job without `RemainAfterExit` is inactive after its work, and systemd then unloads it with the times of that run. */
-const HAS_FINISHED = `has_finished() {
+/**
+ * A job without `RemainAfterExit` is inactive after its work, and systemd then unloads it with the times of that run.
+ * A start that a condition has skipped has the same id and result, so only its words tell.
+ */
+export const HAS_FINISHED = `has_finished() {
   [ "$(printf '%s\\n' "$shown" | grep -cxE 'Type=oneshot|RemainAfterExit=no|ActiveState=inactive')" = 3 ] &&
-    $limit journalctl --quiet --no-pager --output=export --lines=1 _PID=1 ${[STARTED, START_FAILED, UNIT_FAILED].map((id) => `MESSAGE_ID=${id}`).join(' ')} "UNIT=$1" |
-    grep -aqx JOB_RESULT=done
+    $limit journalctl --quiet --no-pager --output=cat --lines=1 _PID=1 ${[STARTED, START_FAILED, UNIT_FAILED].map((id) => `MESSAGE_ID=${id}`).join(' ')} "UNIT=$1" |
+    grep -qE '^(Finished|Started) '
 }`
 
 /** EXIT_EXEC of man systemd.exec, and the codes of a shell that cannot run a command. */
