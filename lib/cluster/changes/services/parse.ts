@@ -47,6 +47,7 @@ export const parseServiceStates = (
       startFile: listValues(block, 'start').find(isPlainPath),
       packages: listValues(block, 'package').filter(isPackage),
       libraries: listValues(block, 'library').filter(isPackage),
+      runs: listValues(block, 'runs').filter(isPackage),
       mapped: listValues(block, 'mapped').filter(isPackage),
       program: parseProgram(block, toOwnTime),
       versions: Object.fromEntries(versions.filter((pair) => pair !== undefined)),

@@ -22,7 +22,7 @@ const OF_PACKAGE = `of_package() {
   [ -n "$package" ] || return
   source=$(printf '%s\\n' "$installed" | awk -v name="$package" '$1 == name { print $2; exit }')
   own=$(printf '%s\\n' "$installed" | awk -v source="$source" '$2 == source { print $1 }')
-  for one in $own; do echo "$2 $one"; done
+  for one in $own; do echo "$2 $one"; [ "$2" = package ] || echo "runs $one"; done
   [ "$2" = library ] || dpkg-query -W -f 'release \${source:Upstream-Version}\\n' "$package"
   dpkg-query -W -f '\${Depends},' $own | tr ',|' '\\n\\n' | awk 'NF { sub(/:.*/, "", $1); print "library", $1 }' | sort -u
   [ "$2" = library ] || for one in $own; do cut -d/ -f1-3 "/var/lib/dpkg/info/$one.conffiles"; done | sort -u | sed 's/^/path /'

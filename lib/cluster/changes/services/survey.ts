@@ -104,6 +104,7 @@ const joinWithKnown = (found: ServiceState, { before }: Surveying): ServiceState
     roots: [...found.roots, ...former].slice(0, MOST_ROOTS),
     packages: [...new Set([...found.packages, ...known.packages])],
     libraries: [...new Set([...found.libraries, ...known.libraries])],
+    runs: [...new Set([...(found.runs ?? []), ...(known.runs ?? [])])],
     mapped: [...new Set([...(found.mapped ?? []), ...(known.mapped ?? [])])],
     program: found.program ?? known.program,
     image: joinImages(found.image, known.image),

@@ -53,6 +53,8 @@ export type ServiceState = ServiceOwner & {
   /** The packages that come from its own source, and those that it depends on. */
   packages: string[]
   libraries: string[]
+  /** The packages of the program that a unit of the owner starts. An older survey lacks them. */
+  runs?: string[] | undefined
   /** Its processes have loaded files of these packages. */
   mapped?: string[] | undefined
   usedPackages?: UsedPackage[] | undefined

@@ -83,7 +83,9 @@ export const listUnits = (
     (ofUnit.length === 0 && name === service?.name ? libraries : ofUnit).some(isChanged),
   )
   const meant = own.length > 0 || service ? own : all.filter((one) => one.libraries.some(isChanged))
-  return meant.map(({ kind, name }) => ({ kind, name, how: 'restart' }))
+  return all
+    .filter((one) => meant.includes(one) || one.runs?.some(isChanged))
+    .map(({ kind, name }) => ({ kind, name, how: 'restart' }))
 }
 
 const nameAction = (updates: readonly Package[]): string => {

@@ -23,4 +23,15 @@ test('a failing unit of the owner goes back with the package of its program', ()
   assert.equal(list('libssl3', 'nginx.service'), [])
 })
 
+test('so does each other unit that runs that program', () => {
+  services.push({
+    kind: 'unit',
+    name: 'till.service',
+    packages: [],
+    libraries: ['shop'],
+    runs: ['shop'],
+  })
+  assert.equal(list('shop', 'shop.service'), ['shop.service', 'till.service'])
+})
+
 test.run()
