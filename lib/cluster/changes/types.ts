@@ -73,6 +73,8 @@ export type TimeSpan = { earliest: number; latest: number }
 export type VainRevert = {
   at: number
   reverted: readonly (number | string)[]
+  /** The units and containers that it has started. */
+  started: readonly string[]
   nextError?: readonly string[] | undefined
 }
 

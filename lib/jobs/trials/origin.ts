@@ -53,9 +53,14 @@ export const listVainReverts = (
   return jobs
     .slice(0, stayed < 0 ? undefined : stayed)
     .flatMap(({ id, input, code, startedAt }) => {
-      const { reverted = [] } = input as TrialInput
+      const { reverted = [], starts } = input as TrialInput
       if (reverted.length === 0 || code !== 'persists') return []
-      return { at: startedAt, reverted, nextError: readNextError?.(id) }
+      return {
+        at: startedAt,
+        reverted,
+        started: starts.map(({ name }) => name),
+        nextError: readNextError?.(id),
+      }
     })
 }
 

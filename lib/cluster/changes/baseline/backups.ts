@@ -40,19 +40,23 @@ export const isCutInDoubt = (one: FileDifference): boolean =>
   one.how === 'changed' && one.lacking > 0 && !one.former && one.loadedBy.length === 0
 
 /** A request names only the path. Former content brings its owner and mode along, and without it, only those go back. */
-const keepOnePerPath = (groups: readonly FileDifference[]): FileDifference[] =>
+const keepOnePerPath = (
+  groups: readonly FileDifference[],
+  states: readonly { at: number }[],
+): FileDifference[] =>
   groups.filter((one) => {
     const twins = groups.filter(({ path }) => path === one.path)
     const changed = twins.find(({ how }) => how === 'changed')
     if (!changed || !twins.some(({ how }) => how === 'closed')) return true
-    return (one === changed) === (changed.lacking === 0)
+    return (one === changed) === (changed.lacking === 0 || !!chooseBackup([changed], states))
   })
 
-/** What an application has written is no difference. The copy of such a file would lack that work, so it is no source. */
+/** What an application has written is no difference. The copy of such a file would lack that work, so it is no source. `states` are the snapshots and backups. */
 export const withoutCopiedData = (
   groups: readonly FileDifference[],
   changes: Parameters<typeof dropData>[1],
   machine: string,
+  states: readonly { at: number }[],
 ): FileDifference[] => {
   const doubtful = groups.filter((one) => one.isBeside || isCutInDoubt(one))
   const settings = dropData(doubtful, changes, machine)
@@ -60,7 +64,7 @@ export const withoutCopiedData = (
     if (!doubtful.includes(one) || settings.includes(one)) return one
     return one.how === 'changed' ? [] : { ...one, lacking: one.count, former: undefined }
   })
-  return keepOnePerPath(open)
+  return keepOnePerPath(open, states)
 }
 
 /** The node never mounts the disk of a VM. */

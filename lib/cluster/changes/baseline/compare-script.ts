@@ -245,6 +245,7 @@ const SUM_UP = `sum_up() {
       if ($1 == "changed" && $4 == "f" && $11 < $7) has_shrunk[group] = 1
       if ($1 != "closed" || $6 != $10 || of_owner($5) != of_owner($9)) shuts_owner[group]
       if ($13 == "cache" || ($13 == "copy" && index($3, "/etc/") != 1)) origin[group] = $13
+      if ($1 == "changed" && $4 == "f" && $13 ~ /backup|program/ && $16 == "") origin[group] = "unproved"
       if ($13 != "program" && $4 != "d" && $14 != "") package[group] = $14
       if ($3 in loaded && length(units[group]) < 500) units[group] = units[group] loaded[$3]
       dated[group] = $1 == "moved" ? $12 : $1 == "deleted" ? above($2) "/" : $2

@@ -25,7 +25,7 @@ export type Comparisons = {
 const REST_MS = { least: seconds(45), most: hours(1) }
 
 const GROUP =
-  /^differs\t(\d{1,11})\t(deleted|moved|closed|changed)\t([^\t\n]+)\t(\d{1,7})\t(\d{1,7})\t([01])\t([\w+.-]{0,80})[^\t\n]*\t([^\t\n]*)\t([^\t\n]*)\t(\d{0,11})\t(cache|copy|)\t([01])$/gm
+  /^differs\t(\d{1,11})\t(deleted|moved|closed|changed)\t([^\t\n]+)\t(\d{1,7})\t(\d{1,7})\t([01])\t([\w+.-]{0,80})[^\t\n]*\t([^\t\n]*)\t([^\t\n]*)\t(\d{0,11})\t(cache|copy|unproved|)\t([01])$/gm
 const TAKEN = /^taken (\d{1,11})$/m
 const STATE = new RegExp(`^(gone|new) (${STATE_KINDS.join('|')}) (.{1,200})$`, 'gm')
 
@@ -63,6 +63,7 @@ export const parseFileDifferences = (output: string, at: number): FileDifference
       hasShrunk: hasShrunk === '1',
       isCache: origin === 'cache',
       isBeside: origin === 'copy',
+      ...(origin === 'unproved' && { mustBeCut: true }),
       sparesOwner: sparesOwner === '1',
       package: name || undefined,
       loadedBy: [...new Set(units.match(/\S+/g))],

@@ -34,6 +34,8 @@ export type FileDifference = {
   hasShrunk: boolean
   /** Its program makes it again from unchanged code, so it is only set aside. */
   isCache?: boolean
+  /** Only its size tells that it is damaged, until the job compares what is left with the former content. */
+  mustBeCut?: boolean
   /** Its copy was taken from a folder of a service, where it may be a setting or data. */
   isBeside?: boolean
   /** It is closed only to others: each entry has its former owner, who may do all that he could. */

@@ -14,7 +14,7 @@ import {
 import { isCodeName } from '../../../cluster/changes/programs/listing.ts'
 import { isFileOf } from '../../../cluster/changes/services/compare.ts'
 import { isCleared, type OpenChange, ROUNDING_MS, type SuspectInquiry } from './inquiry.ts'
-import { MOST_TOGETHER } from './together.ts'
+import { MOST_TOGETHER, mayBeClosedOnPurpose } from './together.ts'
 
 /** `log` has what the service has logged since it last worked. It is only searched, and never shown. */
 export type DifferenceInquiry = SuspectInquiry & {
@@ -139,7 +139,8 @@ const isUsed = (one: FileDifference, inquiry: DifferenceInquiry): boolean => {
   if (mayBeRenamedByUser(one, inquiry)) return false
   if (splitPath(one.path).container || isHiddenInVolume(one, inquiry)) return true
   if (hasTakenAccounts(one, inquiry)) return true
-  if (one.how === 'closed' && inquiry.isInData?.(one)) return true
+  // A service owns what it writes.
+  if (one.how === 'closed' && !one.sparesOwner && inquiry.isInData?.(one)) return true
   const needsDocker = kind === 'container' || name === 'docker.service'
   if (needsDocker && [...one.loadedBy, one.package ?? ''].some((word) => OF_DOCKER.test(word)))
     return true
@@ -198,13 +199,18 @@ const groupRelated = (related: readonly FileDifference[], inquiry: DifferenceInq
   const rated = related
     .map((one) => ({ one, naming: rateNaming(one, inquiry) }))
     .sort((a, b) => b.naming - a.naming)
-  const groups: { all: FileDifference[]; naming: number }[] = []
+  const groups: { all: FileDifference[]; naming: number; staysAlone: boolean }[] = []
   for (const { one, naming } of rated) {
+    const staysAlone = one.how === 'closed' && mayBeClosedOnPurpose(one.path, naming)
     const group = groups.find(
-      ({ all }) => belongTogether(all[0]!, one) && all.length < MOST_TOGETHER,
+      ({ all, ...first }) =>
+        !staysAlone &&
+        !first.staysAlone &&
+        belongTogether(all[0]!, one) &&
+        all.length < MOST_TOGETHER,
     )
     if (group) group.all.push(one)
-    else groups.push({ all: [one], naming })
+    else groups.push({ all: [one], naming, staysAlone })
   }
   return groups.map(({ all, naming }) => toChange(all, naming, true, hasSource(all[0]!, inquiry)))
 }

@@ -164,12 +164,13 @@ export const listCandidates = (
       isOwnRepair: (change: TimeSpan) => scene.isOwnRepair?.(machine, change) === true,
     }
     const comparison = changes.surveyor?.comparisons.of(machine)
-    const differences = withoutCopiedData(comparison?.files ?? [], changes, machine)
+    const states = comparison ? listStates(machine, scene) : []
+    const differences = withoutCopiedData(comparison?.files ?? [], changes, machine, states)
       .filter((one) => !isKeyOf('node', machine) || isLeftToBaseline(one))
       .filter((one) => !(hasAccess && one.sparesOwner))
-    const backedUp = differences.filter((one) => chooseBackup([one], listStates(machine, scene)))
+    const backedUp = differences.filter((one) => chooseBackup([one], states))
     const inBackup = dropData(backedUp, changes, machine)
-    const log = isOfNeed ? '' : listNewLines(examined, passedAt)
+    const log = isOfNeed || nextError ? '' : listNewLines(examined, passedAt)
     const failsInside =
       !isOfNeed && (meaningOf(diagnosis.reason).isBroken || !!loggedFlaw || isBetweenCrashes)
     const recordedChanges = listOpenChanges(inquiry).filter((change) =>

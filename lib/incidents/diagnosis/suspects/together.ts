@@ -1,10 +1,6 @@
 /** Finds the suspects that must go back in one step, because each of them alone keeps the service down. Pure. */
 
-import { isBelow } from '../../../base/sanitize.ts'
-import type { VainRevert } from '../../../cluster/changes/types.ts'
-import type { ServiceError } from '../errors/decisive-line.ts'
-import { classifyLine } from '../errors/flaws.ts'
-import { findSubject } from '../errors/log-text.ts'
+import { isOfAccess } from '../../../cluster/changes/access-words.ts'
 import type { Suspect } from '../record.ts'
 import { ROUNDING_MS } from './inquiry.ts'
 import type { Candidate } from './types.ts'
@@ -16,16 +12,21 @@ export const listParts = ({ kind, changes, difference }: Suspect): (number | str
 ]
 
 /** One job can take these back together with others. */
-const isJoinable = (one: Suspect): boolean =>
+export const isJoinable = (one: Suspect): boolean =>
   listParts(one).length > 0 && one.canRevert && !one.movedData && !one.onNode
 
 /** `change_revert` takes no more. */
 export const MOST_TOGETHER = 50
 
+/** A key that no error names must not be opened along with the fault. */
+export const mayBeClosedOnPurpose = (path: string, naming = 0): boolean =>
+  naming === 0 && isOfAccess(path)
+
 /** The same command may have closed other paths on purpose, so each needs a tie to the failure of its own. */
 const isClosed = (one: Candidate): boolean =>
   isJoinable(one) &&
   (one.how === 'permissions' || one.difference?.how === 'closed') &&
+  !mayBeClosedOnPurpose(one.subject, one.naming) &&
   (one.isOwn === true || one.evidence === 'named')
 
 const join = (all: readonly Candidate[]): Candidate => {
@@ -62,35 +63,4 @@ export const joinClosed = (ranked: readonly Candidate[]): Candidate[] => {
     else groups.push([one])
   }
   return groups.map(join)
-}
-
-const toWords = ({ nextError = [] }: VainRevert): string => nextError.join().replace(/\d/g, '')
-
-/** Returns the revert that has got furthest. A later one that has met the same error has only added an innocent change. */
-export const findFurthest = (newestFirst: readonly VainRevert[]): VainRevert | undefined => {
-  const last = newestFirst.find(({ nextError }) => nextError?.length)
-  return last && newestFirst.findLast((one) => toWords(one) === toWords(last))
-}
-
-/** The record may learn of a change only after the baseline has shown it, so its path counts too. */
-export const wasPartOf = (one: Suspect, { reverted }: VainRevert): boolean =>
-  (listParts(one).length > 0 && listParts(one).every((part) => reverted.includes(part))) ||
-  (one.kind === 'files' &&
-    reverted.some(
-      (part) =>
-        part === one.subject ||
-        (typeof part === 'string' && one.how !== 'edited' && isBelow(one.subject, part)),
-    ))
-
-export const canFollow = (one: Suspect, revert: VainRevert): boolean =>
-  isJoinable(one) &&
-  !wasPartOf(one, revert) &&
-  listParts(one).length + revert.reverted.length <= MOST_TOGETHER
-
-export const toNextError = ({ nextError = [] }: VainRevert): ServiceError => {
-  const [flaw] = nextError.flatMap((line) => {
-    const kind = classifyLine(line)
-    return kind ? { kind, subject: findSubject(line, kind) } : []
-  })
-  return { lines: [...nextError], flaw: flaw ?? { kind: 'other' } }
 }

@@ -35,6 +35,12 @@ const planBackup = async (
   return { volid: backup.volid, at: backup.at, args: groups.map(({ path }) => path) }
 }
 
+/** Lists the snapshots and backups that may have a file. Backups that cannot be listed count as none. */
+export const listFormerStates = async (request: TrialRequest): Promise<{ at: number }[]> => [
+  ...listReadableSnapshots(request.site.changes, request.guest.ref),
+  ...(await request.findBackups().catch(() => [])),
+]
+
 /** Throws `conflict` unless a snapshot or a backup may have all of these groups. */
 export const planFormerStates = async (
   request: TrialRequest,

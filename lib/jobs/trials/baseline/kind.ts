@@ -1,6 +1,7 @@
 /** The kind that puts groups of files back as the baseline of their machine has them. */
 import { count, someOf } from '../../../base/format.ts'
 import { isBelow } from '../../../base/sanitize.ts'
+import { isOfAccess } from '../../../cluster/changes/access-words.ts'
 import { withoutCopiedData } from '../../../cluster/changes/baseline/backups.ts'
 import { parseFileDifferences } from '../../../cluster/changes/baseline/comparisons.ts'
 import {
@@ -8,12 +9,14 @@ import {
   listContainers,
   splitPath,
 } from '../../../cluster/changes/baseline/containers.ts'
+import { findEntangled } from '../../../cluster/changes/baseline/entangled.ts'
 import { type FileDifference, HOST_NAME_FILE } from '../../../cluster/changes/baseline/types.ts'
-import { findArea, isLeftToBaseline } from '../../../cluster/changes/node-files.ts'
+import { isLeftToBaseline } from '../../../cluster/changes/node-files.ts'
 import type { ServiceState } from '../../../cluster/changes/services/types.ts'
 import { machineKey } from '../../../cluster/machine.ts'
 import { isOwnContainer, listSubjects } from '../files/inspect.ts'
 import { SET_PERMISSIONS } from '../files/permission-scripts.ts'
+import { MAY_OPEN } from '../files/permissions.ts'
 import { RETURN_FILES, WRITE_FILES } from '../files/scripts.ts'
 import { locateKept } from '../home-assistant/supervisor.ts'
 import { requireWritable } from '../node/access.ts'
@@ -26,6 +29,7 @@ import {
   type FormerStates,
   fetchFormerState,
   listFetchedPaths,
+  listFormerStates,
   planFormerStates,
 } from './former-states.ts'
 import {
@@ -88,17 +92,10 @@ const requirePlainFiles = (at: InGuest, group: Group): void => {
     throw refuse('closed-file', `${path} belongs to the node itself. Revert its change instead.`)
 }
 
-/** Each kind keeps the state before any has changed it, so recorded files go back in the same job only if they lie elsewhere. */
 const requireApart = (request: TrialRequest, groups: readonly Group[]): void => {
   const other = request.changes.find(({ kind }) => kind !== 'files')
   if (other) throw refuse('kind', `Change ${other.id} is not one of files, so revert it by itself.`)
-  const entangled = listSubjects(request).find(
-    ({ path, isOfContent }) =>
-      groups
-        .filter(({ how }) => isOfContent || how !== 'closed')
-        .some((one) => isBelow(path, one.path) || isBelow(path, one.movedTo ?? one.path)) ||
-      (request.guest.ref.kind === 'node' && findArea(path)),
-  )
+  const entangled = findEntangled(listSubjects(request), groups, request.guest.ref.kind === 'node')
   if (entangled)
     throw refuse('kind', `${entangled.path} cannot go back in one step with the other paths.`)
 }
@@ -107,7 +104,7 @@ const requireApart = (request: TrialRequest, groups: readonly Group[]): void => 
  * Lists the containers whose own volume holds a folder, or lies in it and so would be set aside with it.
  * One that mounts a folder above the volume of another only watches it.
  */
-const listUsers = ({ site, guest }: InGuest, path: string): ServiceState[] => {
+const listMounting = ({ site, guest }: InGuest, path: string): ServiceState[] => {
   const mounts = (site.changes.surveyOf(machineKey(guest.ref))?.services ?? []).flatMap((service) =>
     (service.volumes ?? []).map((volume) => ({ service, volume })),
   )
@@ -124,7 +121,13 @@ const plan: TrialKind<BaselinePart>['plan'] = async (request) => {
   if (!paths) return undefined
   const { since, baseline, files } = await compareNow(request)
   const asked = files.filter(({ path }) => paths.includes(path))
-  const groups = withoutCopiedData(asked, request.site.changes, machineKey(request.guest.ref))
+  const known = asked.some(({ former }) => former) ? await listFormerStates(request) : []
+  const groups = withoutCopiedData(
+    asked,
+    request.site.changes,
+    machineKey(request.guest.ref),
+    known,
+  )
   if (groups.length === 0) return undefined
   for (const one of groups) requirePlainFiles(request, one)
   requireApart(request, groups)
@@ -136,9 +139,12 @@ const plan: TrialKind<BaselinePart>['plan'] = async (request) => {
     groups.filter(({ lacking }) => lacking > 0),
   )
   const source = describeFormerStates(states, request)
+  const ifCut = groups.some(({ mustBeCut }) => mustBeCut)
+    ? ' If it finds that a file was edited, and not cut off, it changes nothing.'
+    : ''
   const steps = groups.map(describeStep)
   const moved = groups.filter(({ how }) => how === 'moved').map(({ path }) => path)
-  const users = moved.flatMap((path) => listUsers(request, path))
+  const users = moved.flatMap((path) => listMounting(request, path))
   const own = users.find((one) => isOwnContainer(request, one))
   if (own) throw refuseFor('own-container', own.name)
   const stopped = [...(service && moved.length > 0 ? [service] : []), ...users]
@@ -157,10 +163,9 @@ const plan: TrialKind<BaselinePart>['plan'] = async (request) => {
     (path) =>
       `If there is a new folder ${describePath(path)}, it is set aside with all that it holds.`,
   )
-  if (groups.some(({ how }) => how === 'closed') && groups.length + request.changes.length > 1)
-    warnings.push(
-      'If somebody has closed one of these paths on purpose, it is open again afterwards.',
-    )
+  const closed = groups.filter(({ how }) => how === 'closed').map(({ path }) => path)
+  if (closed.some((path) => isOfAccess(path) || groups.length + request.changes.length > 1))
+    warnings.push(MAY_OPEN)
   const work = { groups: groups.map(toGroup), stops, ...states, ...(stays && { stays }) }
   return {
     part: { since, ...work },
@@ -169,7 +174,7 @@ const plan: TrialKind<BaselinePart>['plan'] = async (request) => {
     stays,
     title: `Put back ${someOf([...new Set(groups.map(({ path }) => describePath(path)))])}`,
     button: 'Put back',
-    summary: `Jarvis will ${someOf(steps)}.${source}${kept} It keeps what it replaces in ${locateKept(request)}.`,
+    summary: `Jarvis will ${someOf(steps)}.${source}${ifCut}${kept} It keeps what it replaces in ${locateKept(request)}.`,
     calls: steps,
     starts: containers.map((name) => ({ kind: 'container', name, how: 'restart' })),
     warnings,

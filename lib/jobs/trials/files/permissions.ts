@@ -31,6 +31,8 @@ import { KEEP_PERMISSIONS, SET_PERMISSIONS } from './permission-scripts.ts'
 /** `entries` are as the machine of the trial sees them. `since`: when the change began (ms). */
 export type PermissionsPart = { entries: Entry[]; since: number; onNode?: OnNode | undefined }
 
+export const MAY_OPEN = 'If somebody has closed a path on purpose, it is open again afterwards.'
+
 /** A `chown -R` reaches the top of its folder last. */
 const MAY_TAKE_MS = minutes(10)
 
@@ -80,13 +82,13 @@ const plan: TrialKind<PermissionsPart>['plan'] = async (request) => {
   const calls = tops.map(
     ({ path, from, to }) => `set ${path} from ${describe(from)} to ${describe(to)}`,
   )
-  const isPlain = warnings.length === 0 && !entries.some(({ path }) => isOfAccess(path))
+  if (entries.some(({ path }) => isOfAccess(path))) warnings.push(MAY_OPEN)
   return {
     part: { entries, since: Math.min(...subjects.map(({ at }) => at)), onNode },
     title: `Revert the permissions of ${someOf(tops.map(pathOf))}${onNode ? ', which is mounted' : ''}`,
     summary: `Jarvis sets ${goals}${below}. It keeps a list of the present permissions in ${locateKept(request)}.`,
     calls,
-    takesBack: isPlain ? calls : undefined,
+    takesBack: warnings.length === 0 ? calls : undefined,
     starts: listStarts(request, subjects),
     warnings,
   }

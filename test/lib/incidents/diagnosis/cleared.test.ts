@@ -33,10 +33,10 @@ const vain = (reverted, startedAt = SINCE + 1) => ({
   state: 'failed',
   code: 'persists',
   startedAt,
-  input: { reverted },
+  input: { reverted, starts: [service] },
 })
 
-const find = ({ differences = [], changes = [], lines = [BAD_MAGIC], jobs = [] }) => {
+const find = ({ differences = [], changes = [], lines = [BAD_MAGIC], jobs = [], backups = [] }) => {
   const files = Object.fromEntries(changes.map(({ items: [one] }) => [one.path, one.after]))
   const roots = [{ scope: 'whole', path: '/var/lib/db' }]
   const services = [{ ...service, roots, packages: [], libraries: [], versions: {} }]
@@ -46,7 +46,7 @@ const find = ({ differences = [], changes = [], lines = [BAD_MAGIC], jobs = [] }
   const outage = { checks: [], diagnoses: [diagnosis], since: SINCE, passedAt: AT - 1 }
   const scene = {
     now: SINCE + hours(1),
-    snapshot: { guests: [], nodes: [], backups: [], storages: [] },
+    snapshot: { guests: [], nodes: [], backups: [{ vmid: 1, points: backups }], storages: [] },
     inside: () => ({ at: SINCE, fileDigest: 'x', ports: [], examined }),
     listVainReverts: () =>
       listVainReverts(jobs, (id) => jobs.find((one) => one.id === id).nextError),
@@ -54,7 +54,7 @@ const find = ({ differences = [], changes = [], lines = [BAD_MAGIC], jobs = [] }
       of: () => changes,
       surveyOf: () => ({ services, files }),
       snapshotsOf: () => [],
-      copies: { has: () => true, read: (id) => Buffer.from(`${id}\n`) },
+      copies: { has: (id) => id !== 'lost', read: (id) => Buffer.from(`${id}\n`) },
       versions: { dataOf: () => ({ [service.name]: [{ places: ['/srv/tables'], files: {} }] }) },
       surveyor: { comparisons: { of: () => ({ files: differences }) } },
     },
@@ -157,6 +157,58 @@ test('a revert that has led to another error is repeated together with what that
   assert.equal(after(further(2, [LOG, plugin], conf), first), [1, LOG, plugin])
   const late = record(2, { path: LOG, how: 'deleted', before: { ...file, id: 'a' } })
   assert.equal(offer({ ...given, changes: [late], jobs: [first] }), [LOG, plugin])
+})
+
+test('data whose owner has kept his rights is not closed to its service, and hides no loss', () => {
+  const tightened = { ...differ('closed', '/srv/tables/private'), sparesOwner: true }
+  const lines = ['Permission denied']
+  assert.not.match(list({ lines, differences: [tightened] }).join(), '!')
+  const lost = differ('deleted', '/usr/share/zoneinfo/UTC', AT + 1)
+  assert.equal(offer({ lines, differences: [tightened, lost] }), [lost.path])
+})
+
+test('a key that was closed beside the fault stays closed, unless the error names it', () => {
+  const key = '/var/lib/db/server.key'
+  const close = (id, path) =>
+    record(id, { path, how: 'permissions', before: file, after: { ...file, uid: 0 } })
+  const lines = [`Cannot open ${LOG}: Permission denied`]
+  const differences = [LOG, key].map((path) => differ('closed', path))
+  assert.equal(offer({ lines, differences }), [LOG])
+  assert.equal(offer({ lines, changes: [close(2, key), close(1, LOG)] }), [1])
+  assert.equal(
+    offer({ lines: [`Cannot open ${LOG} and ${key}: Permission denied`], differences }),
+    [LOG, key],
+  )
+})
+
+test('a cut file with another owner comes from a backup, if one has it', () => {
+  const former = { writtenAt: 0, seenAt: 0 }
+  const differences = [
+    differ('closed', LOG),
+    { ...differ('changed', LOG), lacking: 1, hasShrunk: true, former },
+  ]
+  const howWith = (backups) =>
+    find({ differences, backups }).suspects.map(({ difference }) => difference.how)
+  assert.equal([howWith([{ at: 1 }]), howWith([])], [['changed'], ['closed']])
+})
+
+test('an earlier revert is not repeated if it was for another service, or cannot share the job', () => {
+  const other = '/etc/nginx/nginx.conf'
+  const further = (reverted, starts = [service]) => [
+    { ...vain(), id: 1, input: { reverted, starts }, nextError: [BAD_MAGIC] },
+  ]
+  const differences = [differ('deleted', LOG)]
+  assert.equal(offer({ differences, jobs: further([other]) }), [other, LOG])
+  assert.equal(offer({ differences, jobs: further([other], [{ name: 'nginx.service' }]) }), [LOG])
+  const uncopied = record(1, { path: other, how: 'deleted', before: { ...file, id: 'lost' } })
+  assert.equal(offer({ differences, changes: [uncopied], jobs: further([1]) }), [LOG])
+  const below = (count) =>
+    offer({
+      changes: [edit(1, LOG)],
+      differences: [{ ...differ('closed', '/var/lib/db'), count }],
+      jobs: further(['/var/lib/db']),
+    })
+  assert.equal([below(1), below(9)], [[1, '/var/lib/db'], [1]])
 })
 
 test('a disk that has only grown is no suspect', () => {
