@@ -158,6 +158,25 @@ test('a file of any name that an error names counts only if it is public, and it
     assert.equal(find(other), [], JSON.stringify(other))
 })
 
+test('a file that its service can write counts only with a name of code, and is new only among plugins', () => {
+  const worked = 1_800_000_000
+  const toTime = (after: number): number => (worked + after) * 1000
+  const find = (name: string): string[] => {
+    const path = `/var/www/blog/${name}`
+    const log = [{ text: `Fatal error in ${path}:1`, firstAt: toTime(20), lastAt: toTime(50) }]
+    const services = [{ kind: 'unit', name: 'php', uid: 33, log, workedAt: toTime(0) }]
+    const times = `${worked + 10} ${worked + 10} ${worked + 10}`
+    const above = 'above 755\n'.repeat(path.split('/').length - 1)
+    const output = `now ${worked + 60}\nservice named:${path}\ntimes ${path} ${times}\nowner 33 644\n${above}`
+    const mentions = listMentions({ examined: { services } })
+    return parseNamedFiles(output, mentions, services, toTime(60)).map(({ how }) => how)
+  }
+  assert.equal(
+    ['mu-plugins/gallery.php', 'lib/boot.php', 'cache/page.php', 'plugins/visits.csv'].map(find),
+    [['added'], ['unproved'], [], []],
+  )
+})
+
 test('the links of a folder that get new targets are one change, whatever their names', () => {
   const paths = ['/etc/shop/live/chain.cer', '/etc/shop/live/secret', '/etc/shop/other']
   const services = [{ name: 'shop', roots: [{ scope: 'whole', path: '/etc/shop' }], versions: {} }]
