@@ -224,7 +224,7 @@ export const createServices = (connected: Connected, onStop: OnStop): Services =
     repairs.investigations.of(incident)?.diagnosis
   const alerts = openAlerts(
     connected,
-    { repairStatus, opinionOf, mailHtml: createMailHtml(connected) },
+    { repairStatus, opinionOf, mailHtml: (...mail) => createMailHtml(all)(...mail) },
     onStop,
   )
   const core = { ...guarded, ...models, alerts, jobs: openJobs(guarded, onStop) }

@@ -1,4 +1,5 @@
 /** What people call the actions of tools: on approval cards, in incidents and in alerts. */
+import { capitalised } from './format.ts'
 import { isKeyOf } from './keys.ts'
 import { wordingOf } from './tools/declared.ts'
 
@@ -7,6 +8,8 @@ export type NamedAction = {
   label: string
   args?: Record<string, unknown> | undefined
   target?: string | undefined
+  /** Its phrase takes the place of the tool's template. */
+  effect?: { phrase: Phrase } | undefined
 }
 
 const text = (value: unknown) =>
@@ -32,12 +35,14 @@ const fill = (template: string, { label, args = {} }: NamedAction): string =>
 
 /** `Delete 100 Ubuntu-Desktop`. The label and the arguments are not cleaned. */
 export const actionName = (action: NamedAction): string => {
+  if (action.effect) return capitalised(conjugate(action.effect.phrase, 'plain'))
   const template = templateOf(action)
   return template ? fill(template, action) : `${action.tool}: ${action.label}`
 }
 
 /** A tool's template begins with its verb. The label is filled in afterwards, so it stays text. */
 export const actionPhrase = (action: NamedAction): Phrase => {
+  if (action.effect) return action.effect.phrase
   const [, verb, object = ''] = /^(Force stop|\S+) ?(.*)/.exec(templateOf(action) ?? '') ?? []
   if (!verb) return [['run', `"${actionName(action)}"`]]
   // Events have no arguments, so a noun that lacks its name needs an article.

@@ -9,6 +9,8 @@ export type StepState = 'waiting' | 'running' | 'done' | 'failed' | 'skipped'
 
 /** For whom a job acts. It survives a restart, a session does not. */
 export type JobRequester = Omit<Requester, 'session'> & {
+  /** Who has asked for it, if it needed an approval. The job then acts for its approver. */
+  askedBy?: string | undefined
   /** Who has tried it again last. From then on it depends on their rights. */
   continuedBy?: Pick<Requester, 'kind' | 'name' | 'scope' | 'token'> | undefined
 }
@@ -43,6 +45,8 @@ export type Left = {
   key?: string | undefined
   /** Nothing is left to do, so a job that was cancelled needs no attention. */
   isAsBefore?: boolean | undefined
+  /** It has made its change, and then taken it back. */
+  isRolledBack?: boolean | undefined
   /** Data may be gone, which a later job of the same kind does not make good. */
   mayLackData?: boolean | undefined
   followUp?: FollowUp | undefined

@@ -50,6 +50,13 @@ export const causeOfEnd = (
   return { is: 'action', who: last.who, actions: [...named.keys()], phrases: [...named.values()] }
 }
 
+/** Whether an incident is clearing after a change whose job has seen the application work. A restart proves less. */
+export const isProvedOver = ({ end }: Incident, entries: readonly IncidentLogEntry[]): boolean => {
+  const last = entries.findLast(({ what }) => what === 'action' || what === 'returned')?.action
+  if (end?.cause.is !== 'action' || end.awaitsData || !last?.job) return false
+  return last.outcome === 'done' && last.tool !== 'application_restart'
+}
+
 /** For outages: whether what was down is seen to be up. */
 export const isBack = ({ kind, object, outage }: Incident, site: WatchedSite): boolean => {
   const { cluster, nodes, guests } = site.snapshot()

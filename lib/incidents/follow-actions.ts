@@ -6,6 +6,7 @@ import type { Events } from '../base/events/types.ts'
 import { repeatsCommand } from '../base/hidden-commands.ts'
 import { isKeyOf } from '../base/keys.ts'
 import type { ActionFacts, ActionProgress } from '../base/sentences/facts.ts'
+import { findPeople, nameDoer } from '../base/sentences/record.ts'
 import { splitKey } from '../base/sites.ts'
 import { isOfOtherApplication } from './other-application.ts'
 import type { Scene } from './problems/types.ts'
@@ -42,7 +43,8 @@ export const followActions = ({
     outcome: ActionProgress,
     { job, isInDoubt }: ActionFacts = {},
   ): void => {
-    const { id, tool, target, label, by, service } = action
+    const { id, tool, target, label, service } = action
+    const by = nameDoer(findPeople(action.by, action.askedBy))
     const { site, key } = splitKey(target)
     const repaired = [...recorder.active().values()].filter(
       (one) => one.object === target && runningToolsOf(one).includes(tool),

@@ -27,7 +27,13 @@ import type { Diagnosis } from './diagnosis/record.ts'
 import { listUpdates } from './diagnosis/record.ts'
 import { isUnderWork } from './diagnosis/scene.ts'
 import { isSeenBroken } from './diagnosis/suspects/updates.ts'
-import { explainMootEnd, followFailedChecks, hasPassedSince, isBack } from './ending.ts'
+import {
+  explainMootEnd,
+  followFailedChecks,
+  hasPassedSince,
+  isBack,
+  isProvedOver,
+} from './ending.ts'
 import { followActions } from './follow-actions.ts'
 import { asItsSiteSees, idAsItsSiteSees, problemIn } from './in-site.ts'
 import { createKeptNotes, type KeptNotes } from './kept-notes.ts'
@@ -361,6 +367,15 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
         return verdict ? [[id, verdict] as const] : []
       }),
     )
+    // A repair that its job has proved has ended its outage, so the next failure is judged afresh.
+    const repaired = seen.problems.filter((problem) => {
+      const incident = active().get(problem.id)
+      if (!incident?.end || !isServiceOutage(problem) || jobs?.isRepairing(incident.id))
+        return false
+      return isProvedOver(incident, store.entries(incident.id))
+    })
+    for (const { id } of repaired) watch.tracked.delete(id)
+    if (repaired.length > 0) recorder.record(watch.tracked, isOwn)
     watch.tracked = track(watch.tracked, seen, clock.now(), clock.monotonic()).tracked
     index = undefined
     protectedKeys = undefined

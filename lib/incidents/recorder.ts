@@ -362,13 +362,12 @@ export const createRecorder = (options: Options): Recorder => {
       }
       if (state === 'running') followers.set(action, found)
       else followers.delete(action)
-      for (const { id, stage: now } of own) {
+      for (const { id, stage: now, severity } of own) {
+        // Nobody verifies what a person has done about advice, which simply stays while it applies.
+        const isVerified = by === 'Jarvis' || (found.get(id) && severity !== 'info')
         // The end of an action does not take an incident back from the person who has it now.
         if (now !== 'escalated')
-          store.setState(
-            id,
-            STATE_AFTER[state] ?? (by === 'Jarvis' || found.get(id) ? 'verifying' : 'open'),
-          )
+          store.setState(id, STATE_AFTER[state] ?? (isVerified ? 'verifying' : 'open'))
         reload(id)
       }
     },

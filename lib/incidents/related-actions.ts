@@ -46,17 +46,16 @@ export const isRelated = (call: Call, found: Found, scene: Layout): boolean => {
   return freesRoom(call, found, scene)
 }
 
+/** Tools that bring back an earlier state of a guest. Its backups and their jobs lie outside it. */
+const RETURNS = ['change_revert', 'guest_rollback', 'guest_update_revert', 'guest_restore_over']
 /** Tools that can change anything on their target. */
 const FAR_REACHING = [
   'run_command',
   'guest_command',
   'guest_configure',
-  'change_revert',
+  ...RETURNS,
   'guest_file_edit',
   'guest_script',
-  'guest_rollback',
-  'guest_update_revert',
-  'guest_restore_over',
   'guest_migrate',
   'guest_delete',
   'cancel_task',
@@ -73,6 +72,7 @@ export const canEnd = (tool: string, kind: ProblemKind): boolean => {
   if ([repair, ...sequence].some((one) => one?.tools.some((name) => name === tool))) return true
   if (tool === 'space_free') return FULL.test(kind)
   if (tool.includes('backup')) return kind.includes('backup')
+  if (kind.includes('backup') && RETURNS.includes(tool)) return false
   if (tool.endsWith('_update')) return kind.startsWith('updates.')
   return FAR_REACHING.includes(tool) || (POWER.test(tool) && !LASTING.test(kind))
 }

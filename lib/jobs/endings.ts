@@ -10,6 +10,8 @@ import { asOuter, asWork, type Job, type Left, type WorkEnd } from '../base/job.
 import type { Log } from '../base/log.ts'
 import { byOf } from '../base/requester.ts'
 import { hasPlainResult, jobSentence } from '../base/sentences/jobs.ts'
+import type { AuditLog } from '../safety/audit/audit-log.ts'
+import { auditOutcome, type JobEnding } from '../safety/audit/job-ends.ts'
 import type { KillSwitch } from '../safety/kill-switch.ts'
 import type { Attention } from './attention.ts'
 import type { JobLogs } from './job-log.ts'
@@ -32,6 +34,7 @@ type Options = {
   log: Log
   bus: Pick<Bus<Events>, 'emit'>
   stop: Pick<KillSwitch, 'state'>
+  auditLog: Pick<AuditLog, 'endJob'>
 }
 
 type Shared = {
@@ -53,7 +56,7 @@ export type Endings = {
 }
 
 export const createEndings = (
-  { db, clock, log, bus, stop }: Options,
+  { db, clock, log, bus, stop, auditLog }: Options,
   { store, logs, kinds, kindOf, attention, changed, closing }: Shared,
 ): Endings => {
   const windUp = async (
@@ -95,6 +98,12 @@ export const createEndings = (
     }
   }
 
+  const auditEnd = (id: number, only: JobEnding['only']): void => {
+    const job = store.find(id)!
+    const ended = only === 'work' ? asWork(job) : job
+    auditLog.endJob({ job: id, since: job.startedAt, only, ...auditOutcome(ended) })
+  }
+
   /** The work is over, so its end is stored as soon as the database takes it. */
   const finish = (id: number, end: JobEnd): void => {
     if (closing.aborted) return
@@ -104,7 +113,9 @@ export const createEndings = (
       const isNew = db.tx(() => {
         const open = store.find(id)!
         if (state === 'done') attention.settleEarlier(asOuter(open))
-        return store.end(id, { ...end, results: resultsOf(open) }, clock.now())
+        const hasEnded = store.end(id, { ...end, results: resultsOf(open) }, clock.now())
+        if (hasEnded) auditEnd(id, open.workEnd && 'repair')
+        return hasEnded
       })
       if (!isNew) return
     } catch (error) {
@@ -122,7 +133,10 @@ export const createEndings = (
     const job = store.find(id)!
     if (job.workEnd) return
     if (!code) attention.settleEarlier(job)
-    store.endWork(id, { at: clock.now(), text, code })
+    db.tx(() => {
+      store.endWork(id, { at: clock.now(), text, code })
+      auditEnd(id, 'work')
+    })
     announce('job.work-ended', asWork(store.find(id)!), kinds.get(job.kind))
   }
 

@@ -36,6 +36,8 @@ export type Jobs = {
   find(id: number): Job | undefined
   /** The newest first. */
   list(query?: JobQuery): Job[]
+  /** The newest jobs that change an object, also those with another target, such as the updates of its site. */
+  listAbout(object: string, limit: number): Job[]
   /** The newest jobs of one kind on one target or on any, from memory. Their steps have no titles. */
   latestOn(kind: string, target?: string): readonly Job[]
   /** The open job of a target. */
@@ -85,7 +87,7 @@ export type JobsOptions = {
   clock: Clock
   log: Log
   bus: Pick<Bus<Events>, 'emit'>
-  auditLog: Pick<AuditLog, 'write'>
+  auditLog: Pick<AuditLog, 'write' | 'endJob'>
   stop: Pick<KillSwitch, 'state' | 'signal'>
   rights?: Pick<Rights, 'whyEnded'> | undefined
 }
@@ -93,6 +95,8 @@ export type JobsOptions = {
 const KEEP_MS = days(90)
 /** SQLite takes a negative limit for none. */
 const ALL = -1
+/** Only its input tells what else a job changes, so no index finds it. */
+const SEARCHED = 500
 
 type Running = { controller: AbortController; over?: Promise<void> }
 
@@ -139,6 +143,7 @@ export const createJobs = (options: JobsOptions): Jobs => {
     })
     return holder && isBusy(holder)
   }
+  const objectsOf = (job: Job): string[] => [job.target, ...(heldBy(job)?.changes ?? [])]
   const attention = createAttention(store, (job) => heldBy(job)?.changes ?? [])
 
   const shared = { store, logs, kinds, kindOf, attention, changed, closing: closing.signal }
@@ -171,6 +176,10 @@ export const createJobs = (options: JobsOptions): Jobs => {
       outcome: 'ok',
       ...more,
     })
+
+  /** The entry stays open until the job ends. */
+  const auditRun = (what: string, job: Job, by: JobRequester) =>
+    audit(what, job, by, { askedBy: by.askedBy, job: job.id, outcome: undefined })
 
   const run = async (job: Job, signal: AbortSignal) => {
     try {
@@ -247,7 +256,7 @@ export const createJobs = (options: JobsOptions): Jobs => {
       prepare(job)
       const { kind, name, scope, token } = by
       store.setRequester(id, { ...job.by, continuedBy: { kind, name, scope, token } })
-      audit(what, job, by)
+      auditRun(what, job, by)
     })
     presence.renew(id)
     attention.refresh()
@@ -267,7 +276,7 @@ export const createJobs = (options: JobsOptions): Jobs => {
     const joined = db.tx(() => {
       const made = store.takeIn(job, step.name, work, clock.now())
       if (!made) throw isBusy(store.openOn(work.target))
-      audit('start', made, work.by)
+      auditRun('start', made, work.by)
       return made
     })
     presence.renew(id)
@@ -290,12 +299,13 @@ export const createJobs = (options: JobsOptions): Jobs => {
       if (joined) return joined
       const job = db.tx(() => {
         const made = store.insert(work, clock.now())
-        if (made) audit('start', made, by)
+        if (made) auditRun('start', made, by)
         return made
       })
       if (!job) throw isBusy(store.openOn(target))
       const { id, title } = job
-      bus.emit('job.started', { id, kind: job.kind, target, title, ...byOf(by) })
+      const { askedBy } = by
+      bus.emit('job.started', { id, kind: job.kind, target, title, ...byOf(by), askedBy })
       return launch(job)
     },
     find(id) {
@@ -309,7 +319,17 @@ export const createJobs = (options: JobsOptions): Jobs => {
     },
     open: () => store.open().map(withTitles),
     whyHeld,
-    objectsOf: (job) => [job.target, ...(heldBy(job)?.changes ?? [])],
+    objectsOf,
+    listAbout(object, limit) {
+      const others = store
+        .list({ limit: SEARCHED })
+        .filter((one) => objectsOf(one).includes(object))
+      const all = [...others, ...store.list({ target: object, limit })]
+      return [...new Map(all.map((one) => [one.id, one])).values()]
+        .sort((a, b) => b.id - a.id)
+        .slice(0, limit)
+        .map(withTitles)
+    },
     needingAttention: attention.list,
     dismiss: attention.dismiss,
     followUp: (job) => job.left?.followUp ?? kindOf(job)?.followUp?.(job),

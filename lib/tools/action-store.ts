@@ -8,10 +8,12 @@ import { days } from '../base/clock.ts'
 import type { Db } from '../base/db/db.ts'
 import { parseSealed, sealJson } from '../base/db/sealed-texts.ts'
 import { quotesFile } from '../base/hidden-commands.ts'
+import { asWork, type Job } from '../base/job.ts'
 import type { Requester } from '../base/requester.ts'
 import type { ActionFacts } from '../base/sentences/facts.ts'
 import type { Upid } from '../cluster/proxmox/types.ts'
 import type { AuditLog } from '../safety/audit/audit-log.ts'
+import { auditOutcome } from '../safety/audit/job-ends.ts'
 import type { Tier } from '../safety/tiers.ts'
 
 export type ActionState = 'running' | 'done' | 'warnings' | 'failed' | 'stopped' | 'unknown'
@@ -42,7 +44,7 @@ export type Action = ActionFacts & {
 
 export type NewAction = Pick<
   Action,
-  'tool' | 'args' | 'target' | 'label' | 'tier' | 'approval' | 'askedBy'
+  'tool' | 'args' | 'target' | 'label' | 'tier' | 'approval' | 'askedBy' | 'effect'
 > & {
   caller: Requester
   /** The rule that allowed it, and the state of the target before; both go into the audit log. */
@@ -98,15 +100,16 @@ const RETENTION_MS = days(365)
 const INSERT_IF_IDLE = `
   insert into actions
     (tool, args, target, label, who, who_kind, who_from, state, started_at, audit_id, tier, approval,
-     asked_by)
+     asked_by, facts)
   select :tool, :args, :target, :label, :who, :kind, :from, 'running', :now, 0, :tier, :approval,
-    :askedBy
+    :askedBy, :facts
   where not exists (select 1 from actions where target = :target and ended_at is null)`
 
 export const createActionStore = (options: {
   db: Db
   clock: Pick<Clock, 'now'>
   auditLog: Pick<AuditLog, 'write'>
+  findJob?: ((id: number) => Job | undefined) | undefined
 }): ActionStore => {
   const { db, clock, auditLog } = options
   const row = (id: number) => db.first<Row>('select * from actions where id = ?', [id])
@@ -132,11 +135,13 @@ export const createActionStore = (options: {
           tier: action.tier,
           approval: action.approval,
           askedBy: action.askedBy,
+          facts: action.effect && JSON.stringify({ effect: action.effect }),
         })
         if (changes !== 1) return undefined
-        const { tier, approval } = action
+        const { tier, approval, askedBy } = action
         const auditId = auditLog.write({
           ...auditEntry(action, caller),
+          askedBy,
           verdict: 'run',
           tier,
           rule,
@@ -155,24 +160,26 @@ export const createActionStore = (options: {
         db.run('update actions set state = ?, text = ?, facts = ?, ended_at = ? where id = ?', [
           state,
           text,
-          JSON.stringify(facts),
+          JSON.stringify({ ...factsOf(action), ...facts }),
           clock.now(),
           id,
         ])
+        const job = facts.job ? options.findJob?.(facts.job) : undefined
         auditLog.write({
           who: action.who,
+          askedBy: action.asked_by ?? undefined,
           from: action.who_from,
           what: action.tool,
           target: action.target,
           verdict: 'run',
-          outcome: state,
-          reason: text,
+          ...(job
+            ? { ...auditOutcome(asWork(job)), job: job.id }
+            : { outcome: state, reason: text, after: text }),
           of: action.audit_id,
           tier: action.tier ?? undefined,
           approval: action.approval ?? undefined,
           action: id,
           task: action.upid ?? undefined,
-          after: text,
           tookS: (clock.now() - action.started_at) / 1000,
         })
       }),

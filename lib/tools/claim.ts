@@ -51,6 +51,7 @@ export const createClaims = ({ db, clock, log, safety, actions }: ClaimsOptions)
           before: prepared.plan.before,
           approval: approval?.id,
           askedBy: approval?.askedBy,
+          effect: prepared.effect,
         })
         if (begun && approval) safety.approvals.linkAction(approval.id, begun.id)
         if (begun && isLimited(caller, prepared)) countForLimits(tool, begun, claimed)

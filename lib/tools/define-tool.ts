@@ -11,7 +11,7 @@ import { describeIssue } from '../base/input/issues.ts'
 import { lazy } from '../base/lazy.ts'
 import { clean } from '../base/log.ts'
 import type { Requester } from '../base/requester.ts'
-import type { ApplicationEffect } from '../base/sentences/facts.ts'
+import type { ActionEffect } from '../base/sentences/facts.ts'
 import { keyIn, type SiteId } from '../base/sites.ts'
 import type { ActionRules, ReadRules, ToolRules, Wording } from '../base/tools/types.ts'
 import type { ToolTopic } from '../base/topic-words.ts'
@@ -186,7 +186,6 @@ export type ReadBack = {
   output?: string | undefined
   /** The work goes on in this job, so the action must not say "done". */
   job?: number | undefined
-  effect?: ApplicationEffect | undefined
 }
 
 /**
@@ -210,6 +209,8 @@ export type PreparedAction = {
   /** What the action touches, for the policy. */
   targets: readonly Target[]
   plan: Plan
+  /** Titles and histories use it in place of the tool's words. */
+  effect?: ActionEffect | undefined
   /** Why the action is not possible now. Undefined if it is. */
   whyNot: string | undefined
   /** What it changes or needs besides its key and targets, such as all that its job will hold. */

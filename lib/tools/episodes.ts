@@ -7,11 +7,12 @@ import { repeatsCommand } from '../base/hidden-commands.ts'
 import { asOuter, type Job } from '../base/job.ts'
 import { keyOf, parseKey } from '../base/keys.ts'
 import type { LoggedAction } from '../base/sentences/facts.ts'
+import { findPeople, nameDoer } from '../base/sentences/record.ts'
 import { keyIn } from '../base/sites.ts'
 import type { Incident } from '../incidents/store.ts'
 import type { Action } from './action-store.ts'
 
-/** Without one of the three, it is a request or a task of Proxmox. `key`: `job/3`. */
+/** A job has the action that has started it. Without one of the three, it is a request or a task of Proxmox. `key`: `job/3`. */
 export type Episode = { key: string; incident?: Incident; job?: Job; action?: Action }
 
 export type EpisodeSources = {
@@ -121,7 +122,9 @@ export const withEpisodes = (
             episode.job && object === target && from >= startedAt && from < startedAt + seconds(1),
         )?.episode
   /** What a person does keeps its own row, unless it has ended the incident. */
-  const repairOf = ({ id, who, state, target, startedAt }: Action): Episode | undefined => {
+  const repairOf = (action: Action): Episode | undefined => {
+    const { id, state, target, startedAt } = action
+    const who = nameDoer(findPeople(action.who, action.askedBy))
     if (who === 'Jarvis')
       return (
         repairs.get(id) ??
@@ -139,6 +142,8 @@ export const withEpisodes = (
       const action = sources.action(id)
       if (!action) return undefined
       const episode = jobOf(action) ?? repairOf(action) ?? { key, action }
+      // The row of a job tells who has asked for what. A repair's own steps are not its request.
+      if (episode.job && asOuter(episode.job).kind !== 'runbook') episode.action ??= action
       if (action.approval) known.set(`approval/${action.approval}`, episode)
       if (action.upid) ownTasks.set(action.upid, episode)
       // Everybody may see what polls observe, and the row of a command repeats its line.

@@ -55,7 +55,7 @@ type RequestDetails = { args?: Record<string, unknown>; target?: string; tier?: 
 export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor => {
   const { stop, clock, auditLog, safety } = options
   const { limits } = safety
-  const actions = createActionStore(options)
+  const actions = createActionStore({ ...options, findJob: options.clusterJobs?.jobs.find })
   const { claim, onEnd } = createClaims({ ...options, actions })
   const scopes = createSiteScopes({ ...options, actions })
   const outputs = createOutputs()

@@ -90,17 +90,17 @@ export const createRunner = (options: Options) => {
     back: ReadBack | undefined,
   ): ExecutorResult => {
     const { state, isInDoubt, hasNotBegun, error: appError } = ending
-    const { job, data, output, effect } = back ?? {}
+    const { job, data, output } = back ?? {}
     if (output) options.outputs.keep(action.id, output)
     const seen = job ? undefined : back?.text
     const text = textIn(siteOfArgs(action.args), ending.text)
     const took = (clock.now() - action.startedAt) / 1000
     if (!closing.signal.aborted) {
       writeWithRetry(action.id, () =>
-        actions.end(action.id, state, text, { job, seen, isInDoubt, hasNotBegun, effect }),
+        actions.end(action.id, state, text, { job, seen, isInDoubt, hasNotBegun }),
       )
       options.onEnd(action.id, ending)
-      const { id, target, label, who: by } = action
+      const { id, target, label, who: by, askedBy } = action
       if (!tool.isQuiet)
         bus.emit('action.finished', {
           id,
@@ -108,6 +108,7 @@ export const createRunner = (options: Options) => {
           target,
           label,
           by,
+          askedBy,
           state,
           text,
           tookS: took,
@@ -174,7 +175,7 @@ export const createRunner = (options: Options) => {
     prepared: PreparedAction,
     waitMs: number,
   ) => {
-    const { id, target, label, who: by, approval } = action
+    const { id, target, label, who: by, askedBy, approval } = action
     if (!tool.isQuiet)
       bus.emit('action.started', {
         id,
@@ -182,6 +183,7 @@ export const createRunner = (options: Options) => {
         target,
         label,
         by,
+        askedBy,
         approval,
         service: serviceIn(action),
         variant: findVariant(action),

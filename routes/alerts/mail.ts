@@ -9,13 +9,14 @@ import { incidentMail, RECENT_DAYS } from '../../views/alerts/incident-mail.ts'
 import { type MailPlace, messageMail } from '../../views/alerts/mail.ts'
 import { shown } from '../../views/components/safe-text.ts'
 import type { AppContext } from '../context.ts'
+import { readTimeline, type TimelineSources } from '../incidents/timeline.ts'
 
-export type MailContext = Pick<AppContext, 'clock' | 'config' | 'incidents'> & {
+export type MailContext = Pick<AppContext, 'clock' | 'config'> & {
   cluster: Pick<AppContext['cluster'], 'snapshot'>
 }
 
 export const mailPlace = (
-  { cluster, clock, config }: Omit<MailContext, 'incidents'>,
+  { cluster, clock, config }: MailContext,
   base: string | undefined,
 ): MailPlace => ({
   cluster: hasSeveralSites(cluster.snapshot())
@@ -26,13 +27,13 @@ export const mailPlace = (
 })
 
 export const createMailHtml =
-  (app: MailContext) =>
+  (app: MailContext & TimelineSources) =>
   (message: AlertMessage, base: string | undefined): string => {
     const { incidents, clock, config } = app
     const place = mailPlace(app, base)
     const incident = message.incident === undefined ? undefined : incidents.find(message.incident)
     if (!incident) return messageMail(message, place)
-    const entries = incidents.entries(incident.id)
+    const entries = readTimeline(app, incident.id)
     const repeats = incidents
       .ended({ object: incident.object, endedSince: clock.now() - days(RECENT_DAYS) })
       .filter(({ id, kind }) => kind === incident.kind && id !== incident.id).length

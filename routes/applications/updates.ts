@@ -25,7 +25,7 @@ const UNCHECKED: readonly LeftImage['reason'][] = [
 const dropTag = (image: string): string => image.replace(/:[^:/]+$/, '')
 
 /** Lists the names of its images and packages. Before a survey, only the name of a container hints at its image. */
-const createMatcher = (
+export const createMatcher = (
   { sites }: AppContext,
   { site, machine = '', services }: JudgedApplication,
 ) => {

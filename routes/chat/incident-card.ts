@@ -27,6 +27,7 @@ import { changesBefore } from '../incidents/changes.ts'
 import { closerLookAt } from '../incidents/closer-look.ts'
 import { placeOf } from '../incidents/space.ts'
 import { listOffer } from '../incidents/steps.ts'
+import { readTimeline } from '../incidents/timeline.ts'
 import { linkEditor } from '../incidents/watched-files.ts'
 import { hideLogsFrom } from './hide-logs.ts'
 
@@ -97,7 +98,7 @@ export const buildCard = (
   const list = mayAct && changesBefore(app, incident, true)
   const changes = list ? summariseChanges(list, moment).map(inFull) : []
   const noChange = list ? 'Jarvis has found no related change.' : ''
-  const actions = app.incidents.entries(id).filter(({ what }) => what === 'action')
+  const actions = readTimeline(app, id).filter(({ what }) => what === 'action')
   const rows = timelineOf(actions)
   const attempts = [...new Set(rows.map(({ text }) => inFull(text)))].slice(-MOST_LINES)
   const diagnosis = mayAct && app.investigations.of(id)?.diagnosis

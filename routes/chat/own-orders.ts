@@ -11,7 +11,10 @@ import type { RouteServices } from '../context.ts'
 import { setMute } from '../incidents/mute.ts'
 import { labelOfKey } from './lookups/by-key.ts'
 
-type App = Pick<RouteServices, 'incidents' | 'checks' | 'clock' | 'config' | 'auditLog' | 'cluster'>
+type App = Pick<
+  RouteServices,
+  'incidents' | 'checks' | 'clock' | 'config' | 'auditLog' | 'cluster' | 'bus'
+>
 type Perform = (by: Requester) => string
 
 const USUAL_MUTE_MS = hours(1)
@@ -23,12 +26,12 @@ const only =
       ? perform(by)
       : `Nothing was changed. Only ${scope === 'admin' ? 'an admin' : 'a person who may operate'} can give this order, typed on the page of Jarvis.`
 
-const mute = (app: App, { tool, args, timing }: OrderCall, { name }: Requester): string => {
+const mute = (app: App, { tool, args, timing }: OrderCall, by: Requester): string => {
   const objects = args.objects as string[]
   const names = joinNames(objects.map((key) => labelOfKey(app.cluster.snapshot(), key)))
   const ms = tool === 'unmute' ? 0 : timing?.kind === 'for' ? timing.ms : USUAL_MUTE_MS
   const ended = objects.map((object) =>
-    setMute(app, object, { ms, reason: 'asked in the chat', madeBy: name }),
+    setMute(app, object, { ms, reason: 'asked in the chat', by }),
   )
   if (ms > 0)
     return `I have muted ${names} until ${dateTime(app.clock.now() + ms, app.config.timeZone).slice(0, 16)}.`

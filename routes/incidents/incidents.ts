@@ -36,15 +36,18 @@ import { type Ctx, formOf } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { readCourse, readStanding } from '../jobs/repair-of.ts'
 import { listScriptsOfIncident } from '../jobs/scripts.ts'
+import { findUndoButton } from '../jobs/undo-buttons.ts'
 import { judgeJob } from '../jobs/verdict.ts'
 import { awaitedApproval } from './awaited-approval.ts'
 import { closerLookAt } from './closer-look.ts'
 import { manualFix, repairOffers } from './fixes.ts'
 import { readLead } from './lead.ts'
 import { listMutes } from './left-alone.ts'
+import { recordMute } from './mute.ts'
 import { loadDiskHistory, readingsFor } from './readings.ts'
 import { forgetRemovedApplications } from './removed-applications.ts'
 import * as schemas from './schemas.ts'
+import { readTimeline } from './timeline.ts'
 
 export const list = route(
   {
@@ -126,11 +129,14 @@ export const buildPage = (
   const { incidents } = app
   const problem = incidents.problemsOf(incident.object).find((p) => p.incident === incident.id)
   const why = orderCause(present, describeProblem(present).why, lastError && withStop(lastError))
+  const timeline = readTimeline(app, incident.id)
+  const lastRepair = readRepair(app, lead, reader)
   return {
     ...lead,
     readings: readingsFor(app, incident),
     mayBeRemoved: mayBeRemoved(incident) && !incident.outage?.removed && !findQuestioned(incident),
     log: incidents.entries(incident.id),
+    timeline,
     notes: mayAct ? incidents.keptNotes.about(incident) : [],
     earlier: incidents
       .ended({ object: incident.object, limit: 6 })
@@ -152,9 +158,26 @@ export const buildPage = (
       problem && lead.job?.state !== 'running'
         ? app.runbooks.planFor(problem)?.runbook.title
         : undefined,
-    lastRepair: readRepair(app, lead, reader),
+    lastRepair,
+    earlierUndos: listEarlierUndos(app, timeline, lastRepair, reader),
   }
 }
+
+/** A relapse does not take away the Undo of an earlier repair. */
+const listEarlierUndos = (
+  app: RouteServices,
+  timeline: IncidentPage['timeline'],
+  shown: ShownRepair | undefined,
+  reader: Requester,
+): IncidentPage['earlierUndos'] =>
+  new Map(
+    timeline.flatMap(({ record }) => {
+      const job = app.jobs.find(record?.job ?? 0)
+      const undo = job && findUndoButton(app, job, reader)
+      const isShown = shown?.course.undo?.some(({ path }) => path === undo?.path)
+      return undo && !isShown ? [[job.id, undo] as const] : []
+    }),
+  )
 
 /** The holds on a whole object, without its maintenance window. */
 const holdsOn = ({ incidents }: RouteServices, object: string) =>
@@ -313,15 +336,12 @@ export const hold = route(
   ({ c, params, body, done }, app) => {
     const { object, id: incident } = find(app, params.id)
     const until = app.clock.now() + hours(body.hours)
-    for (const old of holdsOn(app, object)) app.incidents.mutes.remove(old.id)
-    if (body.hours > 0)
-      app.incidents.mutes.add({
-        object,
-        until,
-        reason: `incident ${incident}`,
-        incident,
-        madeBy: nameOf(c),
-      })
+    const { mutes } = app.incidents
+    const old = holdsOn(app, object)
+    for (const { id } of old) mutes.remove(id)
+    const mute = { object, until, reason: `incident ${incident}`, incident, madeBy: nameOf(c) }
+    const after = body.hours > 0 ? mutes.add(mute) : undefined
+    recordMute(app, c.get('caller')!, object, { before: old[0], after })
     return done(...changed(c, app, params.id))
   },
 )

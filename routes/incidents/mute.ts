@@ -6,32 +6,39 @@ import { maintenanceOf } from '../checks/maintenance.ts'
 import type { AppContext } from '../context.ts'
 import { recordSafetyChange } from '../safety/record-change.ts'
 
-type App = Pick<AppContext, 'incidents' | 'checks' | 'clock'>
+type App = Pick<AppContext, 'incidents' | 'checks' | 'clock' | 'config' | 'auditLog' | 'bus'>
+type Person = { name: string; from: string }
 
 /** Names of checks ignore case, so their mutes are stored under one spelling. */
-export const storedKey = (app: App, object: string): string =>
-  isKeyOf('check', object) ? maintenanceOf(app, parseKey(object).ref).object : object
+export const storedKey = (
+  app: Pick<App, 'incidents' | 'checks' | 'clock'>,
+  object: string,
+): string => (isKeyOf('check', object) ? maintenanceOf(app, parseKey(object).ref).object : object)
 
 /** Replaces earlier mutes, and returns whether there were any. With `ms` 0 it only ends them. */
 export const setMute = (
   app: App,
   key: string,
-  { ms, ...by }: { ms: number; reason: string; madeBy: string },
+  { ms, reason, by }: { ms: number; reason: string; by: Person },
 ): boolean => {
   const { mutes } = app.incidents
   const object = storedKey(app, key)
   const old = mutes.list().filter((mute) => mute.object === object && !mute.repeats)
-  if (ms > 0) mutes.add({ object, until: app.clock.now() + ms, ...by })
+  const until = app.clock.now() + ms
+  const after = ms > 0 ? mutes.add({ object, until, reason, madeBy: by.name }) : undefined
   for (const { id } of old) mutes.remove(id)
+  recordMute(app, by, object, { before: old[0], after })
   return old.length > 0
 }
 
-/** Writes the audit log after "Leave it alone" or its end, and shows the result at once. */
-export const recordLeaveAlone = (
-  app: AppContext,
-  by: { name: string; from: string },
+type MuteChange = { before?: Mute | undefined; after?: Mute | undefined }
+
+/** Writes the start or the end of a mute into the audit log and into Activity. */
+export const recordMute = (
+  app: App,
+  by: Person,
   object: string,
-  { before, after }: { before?: Mute | undefined; after?: Mute },
+  { before, after }: MuteChange,
 ): void => {
   const moment = { now: app.clock.now(), timeZone: app.config.timeZone }
   const describe = (mute?: Mute): string => (mute ? describeSpan(mute, moment) : 'none')
@@ -41,7 +48,18 @@ export const recordLeaveAlone = (
     before: describe(before),
     after: describe(after),
     target: object,
+    leftAlone: { object, span: after && describe(after) },
   })
+}
+
+/** Records "Leave it alone" or its end, and shows the result at once. */
+export const recordLeaveAlone = (
+  app: AppContext,
+  by: Person,
+  object: string,
+  change: MuteChange,
+): void => {
+  recordMute(app, by, object, change)
   app.incidents.check()
   app.live.tell('incidents')
 }

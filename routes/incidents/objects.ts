@@ -27,7 +27,7 @@ import { repairOffers } from './fixes.ts'
 import { recoveryOf } from './guest-recovery.ts'
 import { listOf, mayAct, nameOf } from './incidents.ts'
 import { readLeaveAlone } from './left-alone.ts'
-import { setMute, storedKey } from './mute.ts'
+import { recordMute, setMute, storedKey } from './mute.ts'
 import * as schemas from './schemas.ts'
 
 /** For the page of the object. */
@@ -98,7 +98,11 @@ export const quiet = route(
   },
   ({ c, body, done }, app) => {
     const object = storedKey(app, body.object)
-    setMute(app, object, { ms: hours(body.hours), reason: 'asked on its page', madeBy: nameOf(c) })
+    setMute(app, object, {
+      ms: hours(body.hours),
+      reason: 'asked on its page',
+      by: c.get('caller')!,
+    })
     return done(...changed(c, app, object))
   },
 )
@@ -122,11 +126,11 @@ export const maintenance = route(
     const object = storedKey(app, body.object)
     const { mutes } = app.incidents
     const old = maintenanceOf(app.incidents, object)
-    if (from || until) {
-      const repeats = { ...parseWindow(from, until), weekday }
-      mutes.add({ object, repeats, reason: 'maintenance window', madeBy: nameOf(c) })
-    }
+    const repeats = from || until ? { ...parseWindow(from, until), weekday } : undefined
+    const after =
+      repeats && mutes.add({ object, repeats, reason: 'maintenance window', madeBy: nameOf(c) })
     if (old) mutes.remove(old.id)
+    recordMute(app, c.get('caller')!, object, { before: old, after })
     return done(...changed(c, app, object))
   },
 )

@@ -34,7 +34,7 @@ const MOST_JOBS = 100
 export const jobsOf = ({ jobs, clock, config }: Shown, target?: string): JobsPage => ({
   now: clock.now(),
   timeZone: config.timeZone,
-  jobs: jobs.list({ target, limit: MOST_JOBS }),
+  jobs: target ? jobs.listAbout(target, MOST_JOBS) : jobs.list({ limit: MOST_JOBS }),
 })
 
 const id = { id: 'The number of the job; `12.txt` and `12.json` choose the format.' }

@@ -12,12 +12,25 @@ import type { RouteServices } from '../context.ts'
 const MOST_FILES = 3
 const LINES_BEFORE = 5
 
-export const listUndoButtons = (
-  { jobs, clock, sites, clusterJobs: { probations } }: RouteServices,
+export const findUndoButton = (
+  { jobs, clock, sites }: RouteServices,
   job: Job,
   { scope }: Requester,
+): FindingButton | undefined =>
+  scope === 'admin' && !whyNoUndo(jobs, job, clock.now(), sites.find)
+    ? { text: 'Undo', path: paths.jobAction(job.id, 'undo'), needsPerson: true }
+    : undefined
+
+export const listUndoButtons = (
+  app: RouteServices,
+  job: Job,
+  reader: Requester,
 ): FindingButton[] => {
-  if (scope !== 'admin') return []
+  const {
+    jobs,
+    clusterJobs: { probations },
+  } = app
+  if (reader.scope !== 'admin') return []
   const files = listOwnVersions(jobs, job).slice(0, MOST_FILES)
   const editors = files.map(
     ({ path, line = 1 }): FindingButton => ({
@@ -31,8 +44,8 @@ export const listUndoButtons = (
     }),
   )
   const buttons: FindingButton[] = editors
-  if (!whyNoUndo(jobs, job, clock.now(), sites.find))
-    buttons.push({ text: 'Undo', path: paths.jobAction(job.id, 'undo'), needsPerson: true })
+  const undo = findUndoButton(app, job, reader)
+  if (undo) buttons.push(undo)
   // Only the snapshot holds what a script has changed outside its folders.
   const name =
     job.endedAt &&

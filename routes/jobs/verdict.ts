@@ -3,7 +3,8 @@
 import { isRepair } from '../../lib/assistant/runbooks/job.ts'
 import type { Job, StepRow } from '../../lib/base/job.ts'
 import { describeRecovery, incidentSentence } from '../../lib/base/sentences/incidents.ts'
-import { hasBadResult, jobSentence } from '../../lib/base/sentences/jobs.ts'
+import { hasPlainResult, jobSentence } from '../../lib/base/sentences/jobs.ts'
+import { recordOfJob } from '../../lib/base/sentences/record.ts'
 import { inputOf } from '../../lib/incidents/repairs/plan.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { type JobVerdict, nameStep, type Standing } from '../../views/jobs/progress.ts'
@@ -40,8 +41,10 @@ const judgeRepair = (job: Job, standing: Standing | undefined): JobVerdict => {
 
 const judgeEnd = (job: Job, standing: Standing | undefined): JobVerdict => {
   if (isRepair(job)) return judgeRepair(job, standing)
-  if (job.state === 'done')
-    return { sign: hasBadResult(job) ? 'attention' : 'proven', text: jobSentence(job) }
+  if (job.state === 'done') {
+    if (recordOfJob(job).outcome === 'done') return { sign: 'proven', text: jobSentence(job) }
+    return { sign: 'attention', text: (hasPlainResult(job) && job.text) || jobSentence(job) }
+  }
   return { sign: job.state === 'failed' ? 'failed' : 'off', text: job.text ?? jobSentence(job) }
 }
 

@@ -2,6 +2,8 @@
  * Records a change of the safety settings in the audit log, with old and new value, and publishes
  * an event.
  */
+import type { Events } from '../../lib/base/events/types.ts'
+import { describeLeftAlone } from '../../views/panels/event-sentences.ts'
 import type { AppContext } from '../context.ts'
 import type { Ctx } from '../http/respond.ts'
 
@@ -11,7 +13,7 @@ export type SafetyChange = {
   before: string
   after: string
   target?: string | undefined
-}
+} & Pick<Events['safety.changed'], 'leftAlone'>
 
 type Recorders = Pick<AppContext, 'auditLog' | 'bus'>
 
@@ -19,7 +21,7 @@ type Recorders = Pick<AppContext, 'auditLog' | 'bus'>
 export const recordSafetyChange = (
   { auditLog, bus }: Recorders,
   { name, from }: { name: string; from: string },
-  { key, before, after, target }: SafetyChange,
+  { key, before, after, target, leftAlone }: SafetyChange,
 ): void => {
   if (before === after) return
   auditLog.write({
@@ -31,10 +33,11 @@ export const recordSafetyChange = (
     target,
     verdict: 'run',
     outcome: 'done',
+    reason: leftAlone && describeLeftAlone(name, leftAlone),
     before,
     after,
   })
-  bus.emit('safety.changed', { key, by: name })
+  bus.emit('safety.changed', { key, by: name, ...(leftAlone && { leftAlone }) })
 }
 
 export const changed = (c: Ctx, app: Recorders, change: SafetyChange): void =>

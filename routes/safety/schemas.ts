@@ -182,6 +182,8 @@ export const auditRow = () =>
     of: number().meta({ description: 'The row of the start that this row belongs to' }),
     approval: number(),
     action: number(),
+    job: number().meta({ description: 'The job whose end is the end of this entry' }),
+    askedBy: text().meta({ description: 'Who has asked for it, if `who` has approved it' }),
     task: text(),
     tookS: number().meta({ description: 'Seconds' }),
     before: text(),

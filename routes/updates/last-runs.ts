@@ -53,7 +53,7 @@ export const lastRuns = (jobs: Pick<Jobs, 'list' | 'saved'>, site: SiteId) => {
       nodes.set(node, nodes.get(node) ?? ofNode(job, node))
       if (kept && !leftOnNodes.has(node)) leftOnNodes.set(node, { at: job.startedAt, kept })
     }
-    for (const { label, ref } of input.guests ?? []) {
+    for (const { label, ref, wanted } of input.guests ?? []) {
       if (guests.get(ref.vmid)) continue
       const run = resultIn(savedBy(resultStep(ref.vmid))) ?? withoutResult(job, stepsIn(job, label))
       const isUnproven =
@@ -64,7 +64,8 @@ export const lastRuns = (jobs: Pick<Jobs, 'list' | 'saved'>, site: SiteId) => {
           !isUpToDate(leftBy({ savedBy }, `Download ${ref.vmid}`)))
       if (!run) continue
       const outcome = isUnproven ? 'unchanged' : run.outcome
-      guests.set(ref.vmid, { ...run, outcome, kind: input.release ? 'release' : kindIn(input) })
+      const kind = input.release ? 'release' : kindIn(input)
+      guests.set(ref.vmid, { ...run, outcome, kind, names: wanted?.map(({ name }) => name) })
     }
   }
   return { guests, nodes, leftOnNodes }

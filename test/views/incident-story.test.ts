@@ -10,6 +10,7 @@ const tried = (id: number, verb: string, outcome: string) => ({
   text: '',
   who: 'Jarvis',
   action: { id, name: verb, phrase: [[verb, 'web']], outcome },
+  record: { askedBy: 'Jarvis', phrase: [[verb, 'web']], outcome },
 })
 
 test('repeated tries are one row, and only the step that has helped gets a tick', () => {

@@ -4,6 +4,7 @@ import type { Severity } from '../../lib/base/events/types.ts'
 import { duration } from '../../lib/base/format.ts'
 import type { Job } from '../../lib/base/job.ts'
 import { incidentSentence } from '../../lib/base/sentences/incidents.ts'
+import { describeRecord, recordOfJob } from '../../lib/base/sentences/record.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { TaskState } from '../../lib/cluster/state/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
@@ -17,7 +18,7 @@ import { objectPage } from '../incidents/remedy.ts'
 import { signOf as signOfJob } from '../jobs/steps.ts'
 import type { Html } from '../layout.ts'
 import { wordsOf } from '../panels/event-sentences.ts'
-import type { HistoryRow } from '../panels/history.ts'
+import { type HistoryRow, severityOf } from '../panels/history.ts'
 import { signOf as signOfIncident } from '../panels/incidents.ts'
 import type { EventLine } from '../panels/types.ts'
 import { type EndedApproval, endOf } from '../safety/approvals.ts'
@@ -70,14 +71,18 @@ export const rowOfIncident = (incident: Incident): ActivityRow => ({
   href: paths.incident(incident.id),
 })
 
-export const rowOfJob = (job: Job, now: number): ActivityRow => ({
-  at: job.startedAt,
-  severity: job.state === 'failed' ? 'warn' : 'info',
-  sign: glyph(...signOfJob(job)),
-  text: shown(job.title),
-  href: paths.job(job.id),
-  detail: joinFacts(shown(job.text, ''), duration(((job.endedAt ?? now) - job.startedAt) / 1000)),
-})
+export const rowOfJob = (job: Job, now: number): ActivityRow => {
+  const record = recordOfJob(job)
+  const took = duration(((job.endedAt ?? now) - job.startedAt) / 1000)
+  return {
+    at: job.startedAt,
+    severity: severityOf(record) === 'warn' ? 'warn' : 'info',
+    sign: glyph(...signOfJob(job)),
+    text: shown(describeRecord(record)),
+    href: paths.job(job.id),
+    detail: joinFacts(job.text !== record.result ? shown(job.text, '') : '', took),
+  }
+}
 
 export const rowOfTask = (task: TaskState, page: TasksPage): ActivityRow => {
   const { state, label } = taskSign[task.outcome]

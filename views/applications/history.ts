@@ -1,16 +1,13 @@
-/** What has happened to an application: its outages, its stops and starts, and the changes of its files and versions. */
+/** What has happened to an application: its outages, the work on it, and the changes of its files and versions. */
 import { html } from 'hono/html'
 import { duration, someOf, withStop } from '../../lib/base/format.ts'
-import type { Job } from '../../lib/base/job.ts'
-import { actionSentence } from '../../lib/base/sentences/actions.ts'
 import { describeRecovery } from '../../lib/base/sentences/incidents.ts'
 import { headlineOf } from '../../lib/base/sentences/problem.ts'
+import { describeRecord, type WorkRecord } from '../../lib/base/sentences/record.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Change } from '../../lib/cluster/changes/types.ts'
 import type { CheckOutage } from '../../lib/cluster/checks/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
-import type { TrialOrigin } from '../../lib/jobs/trials/origin.ts'
-import type { Action } from '../../lib/tools/action-store.ts'
 import { storedPanel } from '../checks/form.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { iso } from '../components/panel-frame.ts'
@@ -20,12 +17,13 @@ import { linesOf } from '../incidents/changes.ts'
 import type { Html } from '../layout.ts'
 
 export type ApplicationPast = {
-  /** Its stops, starts and restarts, each with the job that it has started. */
-  actions: readonly { action: Action; job: Job | undefined }[]
+  /** The work on it. `at` is in ms. */
+  works: readonly { at: number; record: WorkRecord }[]
   incidents: readonly Incident[]
   /** These outages of its checks have had no incident. */
   outages: readonly (CheckOutage & { check: string })[]
-  changes: readonly (Change & { origin?: TrialOrigin | undefined })[]
+  /** Those that no job has made. */
+  changes: readonly Change[]
   /** The page that lists all changes of its machine. */
   record: string
 }
@@ -56,40 +54,18 @@ const describeOutage = ({
   href: paths.check(check),
 })
 
-/** A job also fails if it has started the services and cannot tell whether they work. */
-const OUTCOMES = {
-  running: 'running',
-  done: 'done',
-  failed: 'tried',
-  cancelled: 'stopped',
-} as const
-
-const describeAction = ({ action, job }: ApplicationPast['actions'][number]): HistoryEntry => {
-  const { who, effect, state, isInDoubt, startedAt } = action
-  const own = isInDoubt || (action.job && state === 'done') ? 'tried' : state
-  return {
-    at: startedAt,
-    text: shown(actionSentence(who, effect?.phrase ?? [], job ? OUTCOMES[job.state] : own)),
-    href: job ? paths.job(job.id) : paths.activity(),
-  }
-}
-
-const BY_JARVIS: Record<TrialOrigin['is'], string> = {
-  edit: 'An edit through Jarvis changed',
-  revert: 'Jarvis reverted',
-  undo: 'Jarvis put back',
-}
+const describeWork = ({ at, record }: ApplicationPast['works'][number]): HistoryEntry => ({
+  at,
+  text: shown(describeRecord(record)),
+  href: record.job ? paths.job(record.job) : paths.activity(),
+})
 
 const describeChange = (
   change: ApplicationPast['changes'][number],
   record: string,
 ): HistoryEntry => {
-  const { origin, kind, latest } = change
-  const what = origin
-    ? BY_JARVIS[origin.is]
-    : kind === 'files'
-      ? 'A change was made to'
-      : 'An update changed'
+  const { kind, latest } = change
+  const what = kind === 'files' ? 'A change was made to' : 'An update changed'
   const items =
     change.kind === 'files'
       ? change.items.map(({ path }) => shown(path.replace(/.*\//, '')))
@@ -97,20 +73,20 @@ const describeChange = (
   return {
     at: latest,
     text: `${what} ${someOf(items)}.`,
-    href: origin ? paths.job(origin.job) : record,
+    href: record,
   }
 }
 
 /** The newest comes first. */
 export const listEntries = ({
-  actions,
+  works,
   incidents,
   outages,
   changes,
   record,
 }: ApplicationPast): HistoryEntry[] =>
   [
-    ...actions.map(describeAction),
+    ...works.map(describeWork),
     ...incidents.map(describeIncident),
     ...outages.map(describeOutage),
     ...changes.map((change) => describeChange(change, record)),

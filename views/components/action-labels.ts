@@ -7,10 +7,13 @@ export const actionWords = ({
   tool,
   label,
   args,
+  effect,
   plan,
 }: NamedAction & { plan?: { title?: unknown } }): string =>
   shown(
-    typeof plan?.title === 'string' ? plan.title : actionName({ tool, label: shown(label), args }),
+    typeof plan?.title === 'string'
+      ? plan.title
+      : actionName({ tool, label: shown(label), args, effect }),
   )
 
 /** `Delete permanently`. */

@@ -5,6 +5,7 @@ import { agentOf } from '../../lib/base/agents.ts'
 import { stepTitle } from '../../lib/base/display-names.ts'
 import { duration } from '../../lib/base/format.ts'
 import type { Job } from '../../lib/base/job.ts'
+import { recordOfJob } from '../../lib/base/sentences/record.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { AskedQuestion } from '../../lib/workspaces/agents/steps.ts'
 import type { ClaudeRun } from '../../lib/workspaces/agents/types.ts'
@@ -285,7 +286,7 @@ const jobsBlock = (m: EnvironmentPage): Html =>
     'History',
     html`<ol class="feed">${m.jobs.map((job) => {
       const [sign, word] = signOf(job)
-      return html`<li><time>${whenOf(job.startedAt, m)}</time>${glyph(sign, word)}<p><a href="${paths.job(job.id)}">${shown(job.title)}</a></p><span class="who">${shown(job.by.name)}</span></li>
+      return html`<li><time>${whenOf(job.startedAt, m)}</time>${glyph(sign, word)}<p><a href="${paths.job(job.id)}">${shown(job.title)}</a></p><span class="who">${shown(recordOfJob(job).askedBy)}</span></li>
 `
     })}</ol>`,
   )

@@ -10,6 +10,7 @@ import { paths } from '../../lib/base/urls.ts'
 import type { Cause } from '../../lib/incidents/diagnosis/causes.ts'
 import type { KeptNote } from '../../lib/incidents/kept-notes.ts'
 import type { NextStep } from '../../lib/incidents/problems/problems.ts'
+import type { FindingButton } from '../../lib/incidents/problems/types.ts'
 import type { Incident, IncidentLogEntry } from '../../lib/incidents/store.ts'
 import { formLinks } from '../cluster/filters.ts'
 import { curvePanel } from '../cluster/graphs.ts'
@@ -58,7 +59,7 @@ import { fixJson, fixLines, type ManualFix, manualPanel, persistPanel } from './
 import { offForm } from './object-problems.ts'
 import { withPathBreaks } from './path-breaks.ts'
 import { approvalForm, objectPage, remedyFor, stepButton } from './remedy.ts'
-import { rowText, steps, type TimelineRow, timelineOf } from './story.ts'
+import { rowText, steps, type TimelineEntry, type TimelineRow, timelineOf } from './story.ts'
 
 export type IncidentPage = IncidentLead & {
   log: readonly IncidentLogEntry[]
@@ -93,6 +94,9 @@ export type IncidentPage = IncidentLead & {
   /** Only an admin gets it. */
   fileConsent?: FileConsent | undefined
   cause?: Cause | undefined
+  timeline: readonly TimelineEntry[]
+  /** By job: the buttons that the panel of the last repair does not show. */
+  earlierUndos: ReadonlyMap<number, FindingButton>
 }
 
 export const incidentPage = (m: IncidentPage): PageBody => {
@@ -181,8 +185,8 @@ const factsOf = (m: IncidentPage): string => {
 
 const own = { limit: Number.POSITIVE_INFINITY, state: 'fresh' } as const
 
-const listRows = ({ log, reader, incident }: IncidentPage): TimelineRow[] =>
-  timelineOf(log, reader).map((row) => ({ ...row, text: shortenPaths(row.text, incident) }))
+const listRows = ({ timeline, reader, incident }: IncidentPage): TimelineRow[] =>
+  timelineOf(timeline, reader).map((row) => ({ ...row, text: shortenPaths(row.text, incident) }))
 
 const timelinePanel = (m: IncidentPage): Html =>
   panel({
@@ -191,7 +195,7 @@ const timelinePanel = (m: IncidentPage): Html =>
     title: 'Timeline',
     now: m.now,
     count: lastedWords(m),
-    body: html`${steps(listRows(m), m)}${m.job && !m.lastRepair ? html`<p><a href="${paths.job(m.job.id)}">Repair log</a></p>` : ''}`,
+    body: html`${steps(listRows(m), m, m.earlierUndos)}${m.job && !m.lastRepair ? html`<p><a href="${paths.job(m.job.id)}">Repair log</a></p>` : ''}`,
   })
 
 const lastedWords = ({ incident, now }: IncidentPage): string => {
@@ -324,7 +328,7 @@ export const incidentText = (
     ...fixLines(m),
     ...m.notes.map(({ text, madeBy }) => `Note by ${shown(madeBy)}: ${text}`),
     '',
-    ...timelineOf(m.log).map((row) => `${whenOf(row.at, m)}  ${rowText(row)}`),
+    ...timelineOf(m.timeline).map((row) => `${whenOf(row.at, m)}  ${rowText(row)}`),
   ].join('\n')
 
 const buttonJson = (offered: NextStep['button']) =>

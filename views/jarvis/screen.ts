@@ -54,8 +54,8 @@ const drawRows = (rows: readonly PastRow[], m: BriefingView): Html | '' =>
           html`<li><time datetime="${iso(at)}">${whenOf(at, m)}</time>${glyph(sign)}${href ? html`<a href="${href}">${text}</a>` : html`<p>${text}</p>`}</li>`,
       )}</ol>`
 
-const listSteps = ({ log, reader, incident }: IncidentPage): PastRow[] => {
-  const sinceReturn = log.slice(log.findLastIndex(({ what }) => what === 'returned') + 1)
+const listSteps = ({ timeline, reader, incident }: IncidentPage): PastRow[] => {
+  const sinceReturn = timeline.slice(timeline.findLastIndex(({ what }) => what === 'returned') + 1)
   const tries = sinceReturn.filter(({ action }) => action)
   return timelineOf(tries, reader)
     .slice(-MOST_STEPS)

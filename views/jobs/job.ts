@@ -2,8 +2,10 @@
 
 import { html } from 'hono/html'
 import { stepTitle } from '../../lib/base/display-names.ts'
+import type { Job } from '../../lib/base/job.ts'
 import { parseKey } from '../../lib/base/keys.ts'
 import { titleOf } from '../../lib/base/sentences/incidents.ts'
+import { recordOfJob } from '../../lib/base/sentences/record.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { type HeaderFact, head, type PageBody, pairs } from '../cluster/page-header.ts'
 import { whenOf } from '../cluster/time-range.ts'
@@ -101,7 +103,7 @@ const aboutPanel = (m: JobPage): Html => {
   const { job, now } = m
   const object = objectPage(job.target)
   const rows: HeaderFact[] = [
-    ['Started by', shown(job.by.name)],
+    ...listPeople(job),
     ['Started', whenOf(job.startedAt, m)],
     ...(job.endedAt === undefined ? [] : [['Ended', whenOf(job.endedAt, m)] satisfies HeaderFact]),
   ]
@@ -144,3 +146,9 @@ export const jobJson = ({ job }: Pick<JobView, 'job'>) => ({
   })),
   url: paths.job(job.id),
 })
+
+const listPeople = (job: Job): [string, string][] => {
+  const { askedBy, approvedBy } = recordOfJob(job)
+  const people: [string, string][] = [['Started by', shown(askedBy)]]
+  return approvedBy ? [...people, ['Approved by', shown(approvedBy)]] : people
+}

@@ -39,6 +39,16 @@ const proofWords = (proof: string | undefined) =>
 
 const detail = (text = ''): string => shown(withoutPaths(text))
 
+export const describeLeftAlone = (
+  by: string,
+  { object, span }: NonNullable<Events['safety.changed']['leftAlone']>,
+): string => {
+  const name = object.replace('/', ' ')
+  return span
+    ? `${by} told Jarvis to leave ${name} alone ${span}.`
+    : `${by} told Jarvis to look after ${name} again.`
+}
+
 export const eventWords: Words = {
   'cluster.polled': (e) => `Reading ${e.version}.`,
   'cluster.stale': (e) => `The cluster is not responding${e.text ? `: ${detail(e.text)}` : '.'}`,
@@ -68,14 +78,14 @@ export const eventWords: Words = {
       ? `${task(e)} finished after ${duration(e.tookS)}.`
       : `${task(e)} ${endings[e.outcome]} after ${duration(e.tookS)}: ${shown(e.text)}`,
   'job.work-ended': (e) => shown(e.result),
-  'job.started': (e) => `${shown(e.title)}: started by ${shown(e.by)}.`,
+  'job.started': (e) => `${shown(e.title)}: started by ${shown(e.askedBy ?? e.by)}.`,
   'job.ended': (e) =>
     `${shown(e.result ?? `${e.title}: ${e.state}.`)}${e.state === 'done' ? '' : ` ${detail(e.text)}`}`,
-  'action.started': (e) => `${shown(e.by)} asked for the ${actionWords(e)}.`,
+  'action.started': (e) => `${shown(e.askedBy ?? e.by)} asked for the ${actionWords(e)}.`,
   'action.finished': (e) =>
     e.job && e.state === 'done'
-      ? shown(actionSentence(e.by, actionPhrase(e), 'begun'))
-      : `${detail(e.text)} Requested by ${shown(e.by)}, ended after ${duration(e.tookS)}.`,
+      ? shown(actionSentence(e.askedBy ?? e.by, actionPhrase(e), 'begun'))
+      : `${detail(e.text)} Requested by ${shown(e.askedBy ?? e.by)}, ended after ${duration(e.tookS)}.`,
   'incident.opened': (e) => shown(e.text),
   'incident.repaired': (e) => `Repaired: ${shown(e.before)} ${shown(e.after)}`,
   'incident.escalated': (e) =>
@@ -89,10 +99,12 @@ export const eventWords: Words = {
   'approval.ended': (e) =>
     `The request for the ${actionWords(e)} ${e.state === 'expired' ? 'has expired' : `was ${e.state === 'void' ? 'withdrawn' : shown(e.state)} by ${shown(e.by)}`}.`,
   'safety.tripped': (e) => `Circuit breaker tripped, automation is read-only: ${shown(e.text)}.`,
-  'safety.changed': (e) =>
-    e.key === 'breaker'
+  'safety.changed': (e) => {
+    if (e.leftAlone) return shown(describeLeftAlone(e.by, e.leftAlone))
+    return e.key === 'breaker'
       ? `${shown(e.by)} reset the circuit breaker.`
-      : `${shown(e.by)} changed the automation settings (${shown(e.key)}).`,
+      : `${shown(e.by)} changed the automation settings (${shown(e.key)}).`
+  },
   'safety.elsewhere': (e) =>
     `By its ${e.by} Jarvis runs in ${shown(e.found)}; the configuration says ${shown(e.told)}. Both are protected.`,
   'problems.found': () => 'Jarvis looked for problems.',

@@ -1,12 +1,15 @@
 /** One row for each job, incident or action, with its result first and its events as steps. */
 
-import { actionPhrase } from '../../lib/base/action-names.ts'
 import type { Severity } from '../../lib/base/events/types.ts'
-import { hideCommand } from '../../lib/base/hidden-commands.ts'
-import { actionSentence, withoutPaths } from '../../lib/base/sentences/actions.ts'
 import { incidentSentence } from '../../lib/base/sentences/incidents.ts'
-import { jobSentence } from '../../lib/base/sentences/jobs.ts'
+import {
+  describeRecord,
+  recordOfAction,
+  recordOfJob,
+  type WorkRecord,
+} from '../../lib/base/sentences/record.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { Episode } from '../../lib/tools/episodes.ts'
 import { shown } from '../components/safe-text.ts'
 import { wordsOf } from './event-sentences.ts'
 import type { EventLine } from './types.ts'
@@ -22,10 +25,14 @@ export type HistoryRow = Headline & {
   events: EventLine[]
 }
 
-const severityOf = (state: string): Severity => {
-  if (state === 'running') return 'info'
-  return state === 'done' ? 'good' : 'warn'
+export const severityOf = ({ outcome }: WorkRecord): Severity => {
+  if (outcome === 'running') return 'info'
+  return outcome === 'done' || outcome === 'begun' ? 'good' : 'warn'
 }
+
+/** Returns undefined for what is no work of its own, such as an incident or a task of Proxmox. */
+export const recordIn = ({ job, action }: Partial<Episode> = {}): WorkRecord | undefined =>
+  action ? recordOfAction(action, job) : job && recordOfJob(job)
 
 const headlineOf = ({ episode, kind, payload, severity }: EventLine): Headline => {
   const { incident, job, action } = episode ?? {}
@@ -35,27 +42,13 @@ const headlineOf = ({ episode, kind, payload, severity }: EventLine): Headline =
     if (end?.isOneOff) return { text, href, severity: incident.severity, at: openedAt }
     return { text, href, severity: end ? 'good' : incident.severity }
   }
-  if (job) {
-    const { id, state, endedAt } = job
-    return {
-      text: shown(jobSentence(job)),
-      severity: severityOf(state),
-      href: paths.job(id),
-      at: endedAt,
-    }
-  }
-  if (!action) return { text: wordsOf(kind, payload), severity }
-  const { tool, label, who, state, endedAt } = action
-  const phrase =
-    action.effect?.phrase ?? actionPhrase({ tool, label, args: hideCommand(action).args })
-  // Its job may have been deleted by now, and a doubt is no success.
-  const outcome = action.isInDoubt ? 'tried' : action.job && state === 'done' ? 'begun' : state
+  const record = recordIn(episode)
+  if (!record) return { text: wordsOf(kind, payload), severity }
   return {
-    text: shown(
-      `${actionSentence(who, phrase, outcome)} ${action.isInDoubt ? withoutPaths(action.seen ?? '') : ''}`.trim(),
-    ),
-    severity: severityOf(state),
-    at: endedAt,
+    text: shown(describeRecord(record)),
+    severity: severityOf(record),
+    ...(job && { href: paths.job(job.id) }),
+    at: (job ?? action)?.endedAt,
   }
 }
 

@@ -246,6 +246,9 @@ export const incidents = {
 
 /** Where room is short, the name of a file reads better than its path. */
 export const shortenPaths = (text: string, { outage }: Pick<Incident, 'outage'>): string => {
-  const path = outage?.suspects?.find(({ kind }) => kind === 'files')?.subject
-  return path ? text.replaceAll(path, () => basename(path)) : text
+  const suspect = outage?.suspects?.find(({ kind }) => kind === 'files')
+  const path = suspect?.subject
+  // The last name of a folder, or of a path on a node, says too little.
+  if (!path || suspect.how === 'permissions' || suspect.onNode) return text
+  return text.replaceAll(path, () => basename(path))
 }

@@ -1,11 +1,9 @@
 /** What Jarvis is doing: its level, its actions and its costs. */
 
 import { html } from 'hono/html'
-import { actionPhrase } from '../../lib/base/action-names.ts'
 import type { Events } from '../../lib/base/events/types.ts'
 import { count, dollars, percent } from '../../lib/base/format.ts'
-import { actionSentence } from '../../lib/base/sentences/actions.ts'
-import { jobSentence } from '../../lib/base/sentences/jobs.ts'
+import { describeRecord, recordOfAction } from '../../lib/base/sentences/record.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import { levelWords, type SafetyBadge } from '../components/automation-badge.ts'
 import { moment } from '../components/labels.ts'
@@ -15,6 +13,7 @@ import { shown } from '../components/safe-text.ts'
 import type { TextColumn } from '../components/text-table.ts'
 import { findWork, STATE_WORDS } from '../jarvis/state.ts'
 import type { Html } from '../layout.ts'
+import { recordIn } from './history.ts'
 import type { LoadCurve, Model, Panel, PanelData, Today } from './types.ts'
 
 export type JarvisRow = { id: string; what: string; is: string }
@@ -84,10 +83,8 @@ const lastAction = (extra: PanelData): string | undefined => {
   const last = extra.events.find(({ kind }) => kind === 'action.finished')
   if (!last) return undefined
   const action = last.payload as Events['action.finished']
-  const job = last.episode?.job
-  const outcome = action.job && action.state === 'done' ? 'begun' : action.state
-  const text = job ? jobSentence(job) : actionSentence(action.by, actionPhrase(action), outcome)
-  return `${moment(job?.endedAt ?? last.at, extra)} ${shown(text)}`
+  const record = recordIn(last.episode) ?? recordOfAction({ ...action, who: action.by }, undefined)
+  return `${moment(last.episode?.job?.endedAt ?? last.at, extra)} ${shown(describeRecord(record))}`
 }
 
 const notedOf = ({ warnings }: Today): string =>

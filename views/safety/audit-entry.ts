@@ -33,6 +33,7 @@ export const detailsOf = (action: AuditAction, m: { timeZone: string }): Html =>
     ['Why', ends.length > 0 && head.reason && shown(head.reason)],
     ['Approval', approvalOf(first('approval'))],
     ['Action', actionOf(first('action'))],
+    ['Job', jobOf(first('job'))],
     ['Task', taskOf(first('task'), first('target'))],
     ['Before', first('before') && shown(first('before'))],
     ['After', first('after') && shown(first('after'))],
@@ -51,6 +52,9 @@ const actionOf = (actionId: number | undefined) =>
   actionId === undefined
     ? undefined
     : html`<a href="${paths.action(actionId)}">number ${actionId}</a>`
+
+const jobOf = (job: number | undefined) =>
+  job === undefined ? undefined : html`<a href="${paths.job(job)}">number ${job}</a>`
 
 const taskOf = (upid: string | undefined, target = '') =>
   upid === undefined

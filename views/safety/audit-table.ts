@@ -3,6 +3,7 @@
 import { html } from 'hono/html'
 import { withoutPlan } from '../../lib/base/display-names.ts'
 import { dateTime } from '../../lib/base/format.ts'
+import { findPeople } from '../../lib/base/sentences/record.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { AuditAction, AuditRow } from '../../lib/safety/audit/audit-log.ts'
 import { whenOf } from '../cluster/time-range.ts'
@@ -16,6 +17,11 @@ import { lasted } from './audit-entry.ts'
 
 /** The row with the outcome: the newest end, else the first row. */
 export const endOf = ({ head, ends }: AuditAction): AuditRow => ends.at(-1) ?? head
+
+const whoOf = ({ head }: AuditAction): string => {
+  const { askedBy, approvedBy } = findPeople(head.who, head.askedBy)
+  return shown(approvedBy ? `${askedBy}, approved by ${approvedBy}` : askedBy)
+}
 
 export const auditTable = (m: { now: number; timeZone: string }) =>
   createTable<AuditAction>({
@@ -32,8 +38,8 @@ export const auditTable = (m: { now: number; timeZone: string }) =>
         key: 'who',
         head: 'Who',
         class: 'who',
-        text: (a) => shown(a.head.who),
-        html: (a) => html`<span title="${shown(a.head.who)}">${shown(a.head.who)}</span>`,
+        text: whoOf,
+        html: (a) => html`<span title="${whoOf(a)}">${whoOf(a)}</span>`,
       },
       { key: 'from', head: 'From', text: (a) => shown(a.head.from), html: false },
       { key: 'what', head: 'What', isRowHead: true, text: (a) => shown(a.head.what) },
@@ -80,10 +86,13 @@ const outcomes: Record<string, StateSign> = {
   failed: 'failed',
   unknown: 'unknown',
   stopped: 'off',
+  cancelled: 'off',
+  'rolled-back': 'attention',
 }
 
 function outcomeOf(action: AuditAction): Html | string {
-  const { outcome } = endOf(action)
+  const { outcome, job } = endOf(action)
+  if (outcome === undefined && job) return html`${glyph('working')} running`
   if (outcome === undefined) return action.head.verdict === 'run' ? 'no end recorded' : ''
   const sign = outcomes[outcome]
   return html`${sign ? glyph(sign) : ''} ${shown(outcome)}`

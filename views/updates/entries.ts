@@ -83,6 +83,22 @@ const changeOf = ({ name, replaces, version }: PendingImage): Package =>
     ? { name: name.replace(TAG, ''), from: tagIn(replaces), to: tagIn(name) }
     : { name, from: version, to: 'newer image' }
 
+/** The last update of images belongs to the row of those images, and gets its own if none of them waits. */
+const withLast = (entries: UpdateEntry[], guest: GuestUpdateRow): UpdateEntry[] => {
+  const last = lastOf(guest, 'images')
+  if (!last) return entries
+  const names = last.names?.map((name) => name.replace(TAG, ''))
+  const own = entries.find(
+    ({ changes }) => !names || changes.some(({ name }) => names.includes(name.replace(TAG, ''))),
+  )
+  if (own) return entries.map((one) => (one === own ? { ...one, last } : one))
+  const title = someOf(names!.map(nameApplicationOf)) || 'Docker images'
+  return [
+    ...entries,
+    { of: guest, title, state: 'current', changes: [], notes: [], verb: 'images', last },
+  ]
+}
+
 const imagesOf = (guest: GuestUpdateRow): UpdateEntry[] => {
   const { waiting = [], left = [], releaseNotes = [] } = guest.images?.found ?? {}
   const notesOf = (name: string) => releaseNotes.find(({ image }) => image === name) ?? []
@@ -95,7 +111,6 @@ const imagesOf = (guest: GuestUpdateRow): UpdateEntry[] => {
     notes: unasked,
     releaseNotes: waiting.flatMap(({ name }) => notesOf(name)),
     verb: 'images',
-    last: lastOf(guest, 'images'),
   }
   const manual = (change: Package, note: string, image = change.name): UpdateEntry => ({
     of: guest,
@@ -118,13 +133,9 @@ const imagesOf = (guest: GuestUpdateRow): UpdateEntry[] => {
     const entry = manual(change, major || '', image)
     return { ...entry, state: 'waits', verb: 'images', newTag: { image, tag } }
   })
-  // Without a newer image of the present tags, the last update was about a newer tag.
-  if (pulled.state === 'current' && tagged[0]) {
-    tagged[0].last = pulled.last
-    pulled.last = undefined
-  }
   const outdated = left.filter(({ isOutdated }) => isOutdated)
-  return [pulled, ...tagged, ...outdated.map((one) => manual(changeOf(one), one.text))]
+  const entries = [pulled, ...tagged, ...outdated.map((one) => manual(changeOf(one), one.text))]
+  return withLast(entries, guest)
 }
 
 const describeDoubt = (of: GuestUpdateRow | NodeUpdateRow, isCounted: boolean): string | false => {

@@ -22,6 +22,8 @@ export type LastRun = Pick<UpdateResult, 'job' | 'at' | 'text'> & {
     | 'unfinished'
   /** Nothing is left to do about it, for example because it was rolled back since. */
   isSettled?: boolean
+  /** The images or packages that it was asked to install, if it had a list. */
+  names?: string[] | undefined
   /** Only for a guest. */
   kind?: UpdateKind | 'release'
 }

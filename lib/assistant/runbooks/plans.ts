@@ -25,6 +25,8 @@ import {
 import type { GuestFacts } from '../../incidents/repairs/repair.ts'
 import { restartService } from '../../incidents/repairs/service.ts'
 import type { Incident } from '../../incidents/store.ts'
+import type { Jobs } from '../../jobs/jobs.ts'
+import { findFailedAfterUndo } from '../../jobs/trials/taken-back.ts'
 import type { ToolExecutor } from '../../tools/types.ts'
 import type { Announced } from './announced.ts'
 import type { Offers, RunbookRefusal } from './offers.ts'
@@ -34,6 +36,7 @@ import { stepIn } from './step-in-site.ts'
 import type { Runbook, RunbookScene } from './types.ts'
 
 export type RunbookPlanOptions = {
+  jobs: Pick<Jobs, 'latestOn'>
   clock: Pick<Clock, 'now'>
   tools: Pick<ToolExecutor, 'last'>
   incidents: Pick<Incidents, 'problemsOf'>
@@ -76,6 +79,7 @@ export const createPlanner = (
       snapshot: snapshot(site),
       seenSince: incident?.seenSince,
       personsAction: findPersonsAction(problem.object),
+      failedAfterUndoAt: findFailedAfterUndo(options.jobs, problem.object, clock.now()),
       atWork: options.presence.of(problem.object),
       isInstalling: options.presence.isInstalling(problem.object),
       problems: incidents.problemsOf(problem.object).map(asItsSiteSees),

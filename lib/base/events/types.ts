@@ -63,6 +63,8 @@ export type Events = { [Kind in keyof SiteEvents]: SiteEvents[Kind] & { site?: S
     target: string
     label: string
     by: string
+    /** Who has asked for it, if `by` has approved it. */
+    askedBy?: string | undefined
     approval?: number | undefined
     /** The unit, Docker container or application in a guest that it acts on. */
     service?: string | undefined
@@ -70,6 +72,7 @@ export type Events = { [Kind in keyof SiteEvents]: SiteEvents[Kind] & { site?: S
     variant?: Record<string, unknown> | undefined
   }
   'action.finished': {
+    askedBy?: string | undefined
     variant?: Record<string, unknown> | undefined
     service?: string | undefined
     id: number
@@ -85,7 +88,13 @@ export type Events = { [Kind in keyof SiteEvents]: SiteEvents[Kind] & { site?: S
     /** Its task ended well, but its effect was not seen. */
     isInDoubt?: boolean | undefined
   }
-  'job.started': By & { id: number; kind: string; target: string; title: string }
+  'job.started': By & {
+    id: number
+    kind: string
+    target: string
+    title: string
+    askedBy?: string | undefined
+  }
   'job.ended': By & {
     id: number
     kind: string
@@ -176,7 +185,12 @@ export type Events = { [Kind in keyof SiteEvents]: SiteEvents[Kind] & { site?: S
   }
   /** The circuit breaker opened: machines may only read until a person resets it. */
   'safety.tripped': { text: string }
-  'safety.changed': { key: string; by: string }
+  'safety.changed': {
+    key: string
+    by: string
+    /** It is set for a mute, with the key of its object. Without `span`, the mute was ended. */
+    leftAlone?: { object: string; span?: string | undefined } | undefined
+  }
   /** A conversation changed; turn 0 = the conversation itself. */
   /** A check was added or removed, or its status has changed. */
   /** The rules have judged a site. Its incidents are stored once all listeners have run. */

@@ -1,17 +1,16 @@
 import { conjugate, type Phrase } from '../action-names.ts'
 import { UPDATE_SCHEDULE } from '../requester.ts'
-import type { ActionProgress } from './facts.ts'
+import type { Outcome } from './facts.ts'
 
 /** It takes the place of a name where the page knows that its reader has acted. */
 export const YOU = 'You'
 
+export const nameActor = (by: string): string =>
+  by === UPDATE_SCHEDULE ? 'The update schedule' : by
+
 /** `alice started 303 web.` */
-export const actionSentence = (
-  by: string,
-  phrase: Phrase,
-  outcome: ActionProgress | 'tried',
-): string => {
-  const who = by === UPDATE_SCHEDULE ? 'The update schedule' : by
+export const actionSentence = (by: string, phrase: Phrase, outcome: Outcome): string => {
+  const who = nameActor(by)
   const [plain, past] = [conjugate(phrase, 'plain'), conjugate(phrase, 'past')]
   return {
     running: `${who} ${who === YOU ? 'are' : 'is'} ${conjugate(phrase, 'progressive')}.`,
@@ -20,6 +19,8 @@ export const actionSentence = (
     warnings: `${who} ${past}, with warnings.`,
     failed: `${who} could not ${plain}.`,
     stopped: `${who} began to ${plain}, but that was stopped.`,
+    cancelled: `${who} began to ${plain}, but that was cancelled.`,
+    'rolled-back': `${who} tried to ${plain}. That did not work, so Jarvis rolled it back.`,
     tried: `${who} tried to ${plain}.`,
     unknown: `${who} tried to ${plain}. The outcome is unknown.`,
   }[outcome]

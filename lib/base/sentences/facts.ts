@@ -16,11 +16,14 @@ export type ActionProgress =
   | 'stopped'
   | 'unknown'
 
-/** What an action has done to the application with this id. Its arguments may hold a name or an id. */
-export type ApplicationEffect = { application: string; phrase: Phrase }
+/** How a piece of work has ended. `tried`: it has run, but its effect was not seen. */
+export type Outcome = ActionProgress | 'cancelled' | 'rolled-back' | 'tried'
+
+/** What an action does, where its arguments hold only an id or a number. `application` is an id too. */
+export type ActionEffect = { application?: string | undefined; phrase: Phrase }
 
 export type ActionFacts = {
-  effect?: ApplicationEffect | undefined
+  effect?: ActionEffect | undefined
   /** The job that it has started. */
   job?: number | undefined
   /** What was read back: `302 adguard is running.` */

@@ -384,16 +384,19 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
       const channel = store.find(id)
       if (!channel) throw new AppError('not-found', 'There is no such channel.')
       const began = clock.now()
+      const message = testMessage(link(paths.settings()))
       try {
-        await delivery.sendNow(channel, testMessage(link(paths.settings())))
+        await delivery.sendNow(channel, message)
       } catch (error) {
         const why = error instanceof Error ? error.message : String(error)
         store.fails(id, why)
+        outbox.addEnded({ ...message, channel: id }, why)
         throw new AppError('failed', `The message was not delivered: ${why}`, {
           next: 'Correct the settings of the channel and try again.',
         })
       }
       store.works(id)
+      outbox.addEnded({ ...message, channel: id })
       return clock.now() - began
     },
     async sendTo(id, message) {

@@ -118,27 +118,32 @@ export const createOutbox = ({ db, clock, mustWait }: OutboxOptions) => {
       { ...values, now: clock.now(), why },
     )
 
-  return {
-    add: (alert: NewAlert): number =>
-      db.run(
-        `insert into alerts (channel, topic, incident, only_while, subject, text, html, url, severity,
+  const add = (alert: NewAlert): number =>
+    db.run(
+      `insert into alerts (channel, topic, incident, only_while, subject, text, html, url, severity,
            state, made_at, due_at)
          values (:channel, :topic, :incident, :onlyWhile, :subject, :text, :html, :url, :severity,
            'waiting', :now, :dueAt)`,
-        {
-          channel: alert.channel,
-          topic: alert.topic,
-          incident: alert.incident,
-          onlyWhile: alert.onlyWhile,
-          subject: alert.subject,
-          text: alert.text,
-          html: alert.html,
-          url: alert.url,
-          severity: alert.severity,
-          dueAt: alert.dueAt,
-          now: clock.now(),
-        },
-      ).id,
+      {
+        channel: alert.channel,
+        topic: alert.topic,
+        incident: alert.incident,
+        onlyWhile: alert.onlyWhile,
+        subject: alert.subject,
+        text: alert.text,
+        html: alert.html,
+        url: alert.url,
+        severity: alert.severity,
+        dueAt: alert.dueAt,
+        now: clock.now(),
+      },
+    ).id
+
+  return {
+    add,
+    /** Records a message that was sent past the outbox, with its error if it has failed. */
+    addEnded: (alert: Omit<NewAlert, 'dueAt'>, error?: string): void =>
+      db.tx(() => end([add({ ...alert, dueAt: clock.now() })], error ? 'failed' : 'sent', error)),
     /**
      * Takes the messages of a channel that are to be sent now. Nobody else gets them until the claim has
      * expired.

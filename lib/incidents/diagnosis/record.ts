@@ -8,6 +8,7 @@ import type {
   FileChange,
   SettingChange,
   SmallestRevert,
+  TimeSpan,
 } from '../../cluster/changes/types.ts'
 import type { ServiceOwner } from '../../cluster/inside/types.ts'
 import type { RecentUpdate } from '../../cluster/state/past.ts'
@@ -127,6 +128,8 @@ export type Suspect = {
   /** An update that Jarvis has made, and that is still on probation. */
   update?: RecentUpdate | undefined
   at: number
+  /** It is set if the change has no time of its own. `at` is then only when it was seen. */
+  notBefore?: number | undefined
   /** Of a change of a guest's configuration: the settings that are meant, and the last reading without them. */
   settings?: readonly SettingChange[] | undefined
   unchangedAt?: number | undefined
@@ -251,3 +254,6 @@ export const hasCauseInside = (problem: WithOutage): boolean =>
 export const isBrokenInside = ({ diagnoses }: Outage): boolean =>
   diagnoses.some(({ reason }) => meaningOf(reason).isBroken) &&
   !diagnoses.some(({ cause }) => cause === 'starting' || cause === 'busy')
+
+export const findNotBefore = ({ earliest, latest }: TimeSpan): Pick<Suspect, 'notBefore'> =>
+  earliest < latest ? { notBefore: earliest } : {}

@@ -32,6 +32,9 @@ export const decideSteps = <Problem extends Finding & { kind: string }>(
     isGuestLooping: problem.kind === 'guest.crash-loop',
     keepsRelapsing: given.keepsRelapsing,
     takesCheckDown: problem.severity === 'crit',
+    followsUndo:
+      isServiceOutage(problem) &&
+      (problem.outage?.passedAt ?? given.seenSince ?? Infinity) <= (given.failedAfterUndoAt ?? 0),
     atWork: given.atWork,
     isInstalling: given.isInstalling,
   }

@@ -79,6 +79,7 @@ export type WhyClick =
   | 'left-by-rule'
   | 'last-way' // It loses much, so it is the next step only when no smaller one is left.
   | 'smaller-first' // It loses data, and a smaller step could not be tried.
+  | 'undone' // An Undo has just started it, and it has failed as it did before.
   | 'failed-today' // The course gives this code and the next, from the tries.
   | 'same-file'
 
@@ -117,6 +118,8 @@ export type DecisionFacts = {
   takesCheckDown?: boolean | undefined
   /** When the last action of a person on the object ended, unless the object has failed after that action. */
   personActedAt?: number | undefined
+  /** An Undo has started the service, which has not worked since. */
+  followsUndo?: boolean | undefined
   /** Somebody works in the guest. presence/signs.ts says how long each sign lasts. */
   atWork?: AtWork | undefined
   /** Jarvis has announced that it takes this `choice` then, unless somebody answers. */
@@ -170,6 +173,7 @@ export const decideStep = (step: StepKind, facts: DecisionFacts): OutageDecision
   const { isDiscouraged } = decision
   const restraint = outage?.restraint ?? (isLeftByRule ? 'left-by-rule' : undefined)
   if (restraint) return { when: 'click', code: restraint, isDiscouraged }
+  if (facts.followsUndo) return { when: 'click', code: 'undone', isDiscouraged }
 
   // The owner of a VM that stands on a full storage has nearly always just made room.
   const at = personActedAt === undefined || step === 'resume' ? 0 : personActedAt + PERSON_MS

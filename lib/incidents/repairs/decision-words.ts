@@ -33,6 +33,7 @@ const RESTRAINTS: Record<Restraint, string> = {
 const WHY_CLICK: Partial<Record<WhyClick, string>> = {
   ...RESTRAINTS,
   stopped: 'Jarvis does not undo a stop by itself.',
+  undone: 'The Undo has started it already, so Jarvis waits for you.',
   'may-be-stopped': 'Somebody may have stopped it, so Jarvis waits for you.',
   'serves-others': NO_RESTART,
   'not-proved': NO_RESTART,

@@ -48,6 +48,8 @@ export type RepairScene<Problem = Found> = {
   seenSince?: number | undefined
   /** The last action on the object, if a person has taken it. `endedAt` (ms) is the present while it runs. */
   personsAction?: { endedAt: number; isRunning: boolean } | undefined
+  /** When the last trial on the object ended (ms), if it was an Undo after which the application did not work. */
+  failedAfterUndoAt?: number | undefined
   /** Somebody works in the guest, and a package manager runs there. */
   atWork?: AtWork | undefined
   isInstalling?: boolean | undefined

@@ -51,6 +51,7 @@ import { hasBegunRollback } from './versions/former-rollback.ts'
 const LOG_ROUNDING_MS = seconds(2)
 
 export const NOT_NEEDED = 'not needed'
+const REPLACED_IS_BACK = 'The replaced version is back.'
 
 export type Saved = Pick<Step, 'savedBy'>
 /** `lead` is the kind of the first `part`. */
@@ -264,8 +265,9 @@ const conclude: Work = async (run, input) => {
   const unchanged = recall<string>(step, CHANGE, 'fault')
   if (unchanged) throw new AppError('failed', unchanged)
   const seen = verdict ? describeVerdict(verdict, input) : error
+  // An Undo is asked to bring a version back, also one that is known to fail.
   if (hasKind(input, 'undo') && verdict?.is !== 'works')
-    throw new AppError('failed', seen ?? '', { code: 'persists' })
+    return joinSentences([REPLACED_IS_BACK, seen])
   if (verdict?.is === 'unsure') {
     const text = `Jarvis cannot tell yet whether it has helped. ${seen} ${verdict.doubt}`
     throw new AppError('failed', text, { code: 'unsure' })
@@ -292,7 +294,7 @@ export const describeLeft = (saved: Saved, input: TrialInput): Left | undefined 
       ? undefined
       : { text: `Jarvis has not changed ${label}.`, isAsBefore: true }
   const returned = recall<string>(saved, RETURN, 'returned')
-  if (returned) return { text: returned, isAsBefore: true }
+  if (returned) return { text: returned, isAsBefore: true, isRolledBack: true }
   if (hasKind(input, 'guard') && readProgress(saved).verdict?.is !== 'works')
     return {
       text: `Jarvis has not confirmed its change, so ${label} takes it back by itself. If it cannot, you get an alert about its service jarvis-guard.`,
@@ -301,7 +303,7 @@ export const describeLeft = (saved: Saved, input: TrialInput): Left | undefined 
     recall(saved, CHANGE, 'fault') === '' &&
     !saved.savedBy(RETURN) &&
     !recall(saved, RESULT, 'overwritten')
-  if (isWhole && hasKind(input, 'undo')) return { text: 'The replaced version is back.' }
+  if (isWhole && hasKind(input, 'undo')) return { text: REPLACED_IS_BACK }
   const state = isWhole ? 'is still in place' : 'may be partly in place'
   const text = `What Jarvis has changed ${describePlace(input.guest)} ${state}.`
   const kept = describeKept(saved, input)

@@ -34,3 +34,14 @@ export const isContested = (
 /** Returns the Undo that a person has pressed in the machine with this key, unless another trial has followed it. */
 export const findLastUndo = (jobs: Pick<Jobs, 'list'>, target: string): Job | undefined =>
   jobs.list({ kind: 'change-revert', target, limit: 1 }).find(isUndo)
+
+/** Returns when the last Undo in this machine ended (ms), if the application did not work after it. */
+export const findFailedAfterUndo = (
+  jobs: Pick<Jobs, 'latestOn'>,
+  target: string,
+  now: number,
+): number | undefined => {
+  const [last] = jobs.latestOn('change-revert', target)
+  if (!last || !isUndo(last) || now - last.startedAt > UNDO_MS) return undefined
+  return last.steps.some(({ hasFailed }) => hasFailed) ? last.endedAt : undefined
+}

@@ -21,6 +21,7 @@ import {
   verifyChain,
 } from './chain.ts'
 import { actionsOf, entryIn, partsOf } from './group-by-action.ts'
+import { type JobEnding, listJobEnds } from './job-ends.ts'
 import { masked, maskedOnReading } from './redact.ts'
 import { sweep } from './retention.ts'
 import { type AuditFilter, type Facet, valuesOf, wordsIn } from './search.ts'
@@ -28,6 +29,8 @@ import { type AuditFilter, type Facet, valuesOf, wordsIn } from './search.ts'
 export type AuditEntry = {
   /** Account, token name or `jarvis`. */
   who: string
+  /** Who has asked for it, if `who` has approved it. */
+  askedBy?: string | undefined
   /** What kind of caller it is. */
   kind?: RequesterKind | 'machine' | undefined
   /** Address, `local`, or the interface: `browser`, `mcp`. */
@@ -50,6 +53,8 @@ export type AuditEntry = {
   approval?: number | undefined
   /** The id of the action. */
   action?: number | undefined
+  /** The id of the job whose end is the end of this entry. */
+  job?: number | undefined
   /** The UPID of its Proxmox task. */
   task?: string | undefined
   /** Duration in seconds. */
@@ -89,6 +94,8 @@ export type AuditVerification = { verdict: ChainResult; at: number; took: number
 export type AuditLog = {
   /** Adds a row and returns its id. The row is durable when this returns. */
   write(entry: AuditEntry): number
+  /** Adds a last row to each entry that names the job. */
+  endJob(ending: JobEnding): void
   /**
    * Verifies the whole chain synchronously: 0.5 s for 100,000 rows. If there are more than `quick`
    * rows, those verified earlier are only counted. A server should use `check`.
@@ -174,6 +181,7 @@ export const createAuditLog = ({ db, clock, keep, log, onBroken }: AuditLogOptio
 
   return {
     write,
+    endJob: (ending) => db.tx(() => listJobEnds(db, ending).forEach(write)),
     verify({ quick } = {}) {
       const seen = quick === undefined ? undefined : verifiedHead(db)
       const steps = verifyChain(db, seen && seen.id > quick! ? seen : undefined)

@@ -113,7 +113,7 @@ export const entryIn = (text: string): AuditEntry => {
   }
 }
 
-const numericFields = new Set(['of', 'approval', 'action', 'tookS'])
+const numericFields = new Set(['of', 'approval', 'action', 'job', 'tookS'])
 
 /** All matching rows, oldest first, in parts; a part may be empty. */
 export function* partsOf(db: Db, wanted: AuditFilter): Generator<Stored[], void> {

@@ -1,6 +1,6 @@
 import { someOf } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
-import type { ApplicationEffect } from '../../base/sentences/facts.ts'
+import type { ActionEffect } from '../../base/sentences/facts.ts'
 import { listByName } from '../../cluster/applications/find.ts'
 import type { JudgedApplication } from '../../cluster/applications/types.ts'
 import { describePlace } from '../../cluster/machine.ts'
@@ -11,7 +11,7 @@ export const describeEffect = (
   verb: 'start' | 'restart' | 'stop',
   { id, name }: JudgedApplication,
   machine: ReachedMachine,
-): ApplicationEffect => ({
+): ActionEffect => ({
   application: id,
   phrase: [[verb, `${harmless(name)} ${describePlace(machine)}`]],
 })

@@ -115,10 +115,6 @@ export const applicationRestart = defineActionTool({
       isHarmless: true,
       warnings: [],
     }
-    const readBack: PreparedAction['readBack'] = async (...given) => ({
-      ...(await prepared.readBack(...given)),
-      effect: describeEffect(verb, restart, machine),
-    })
     const run: PreparedAction['run'] = (...given) => {
       context.applications?.resumeChecks(restart)
       return prepared.run(...given)
@@ -127,7 +123,7 @@ export const applicationRestart = defineActionTool({
       ...prepared,
       plan: verb === 'start' ? ofStart : ofRestart,
       run,
-      readBack,
+      effect: describeEffect(verb, restart, machine),
       minimum: findMinimum(restart),
     }
   },

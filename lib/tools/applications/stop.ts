@@ -84,6 +84,7 @@ export const applicationStop = defineActionTool({
       label,
       targets,
       holds,
+      effect: describeEffect('stop', found, machine),
       fingerprint: `${machine.fingerprint}|${services.map(toWord)}`,
       plan: {
         title: `Stop ${name} ${describePlace(machine)}`,
@@ -110,7 +111,6 @@ export const applicationStop = defineActionTool({
           return {
             asExpected: !stillRuns,
             text: describe(stillRuns),
-            effect: describeEffect('stop', found, machine),
             data: { vmid, node, application: found.id },
           }
         }),

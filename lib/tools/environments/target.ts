@@ -103,8 +103,9 @@ const describeJob = ({ id, title, state, text, steps }: Job, name: string): Read
 }
 
 /** The job acts for the person or machine that asked. */
-export const jobRequester = ({ by }: OnBehalfOf): JobRequester => ({
+export const jobRequester = ({ by, askedBy }: OnBehalfOf): JobRequester => ({
   ...by,
+  ...(askedBy && { askedBy }),
   scope: 'operate',
   from: '',
 })

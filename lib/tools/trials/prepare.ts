@@ -221,6 +221,7 @@ export const prepareChange = async (
     label,
     targets,
     onlyRemakes,
+    effect: args.undo ? { phrase: [['undo', `a change ${describePlace(guest)}`]] } : undefined,
     interruptsNothing: onlyRemakes,
     fingerprint: createHash('sha256').update(shown).digest('hex'),
     mayRunUnanswered: isPlain && !isContested(services.jobs, place, takesBack),

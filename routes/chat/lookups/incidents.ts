@@ -18,6 +18,7 @@ import type { Incident } from '../../../lib/incidents/store.ts'
 import { whenOf } from '../../../views/cluster/time-range.ts'
 import { timelineOf } from '../../../views/incidents/story.ts'
 import type { RouteServices } from '../../context.ts'
+import { readTimeline } from '../../incidents/timeline.ts'
 import { hideLogsFrom } from '../hide-logs.ts'
 import { byKey, momentOf } from './by-key.ts'
 
@@ -42,7 +43,7 @@ const outageText = (name: string, { from, until, reason }: CheckOutage, now: num
   `${age(from, now)} ago: ${plainText(name)} ${until ? `was down for ${age(from, until)}` : 'failed, and is still down'} (${plainText(reason)}).`
 
 export const incidentLookups = (
-  app: Pick<RouteServices, 'incidents' | 'jobs' | 'checks'>,
+  app: Pick<RouteServices, 'incidents' | 'jobs' | 'tools' | 'checks'>,
 ): Lookup[] => {
   const describe = (incident: Incident, now: number): string => {
     const { name, says, evidence, seenSince, endedAt, end, nextStep } = incident
@@ -56,7 +57,7 @@ export const incidentLookups = (
             : 'Recovered; I am monitoring it.'
           : `Open.${nextStep ? ` ${sentence(nextStep)}` : ''}`
         : `Ended ${age(endedAt, now)} ago: ${sentence(end.isOneOff ? endText(end.cause) : incidentSentence(incident))}`,
-      ...timelineOf(app.incidents.entries(incident.id).filter(({ what }) => what === 'action'))
+      ...timelineOf(readTimeline(app, incident.id).filter(({ what }) => what === 'action'))
         .filter(() => endedAt === undefined)
         .slice(-1)
         .map(({ text }) => sentence(text)),

@@ -5,6 +5,7 @@ import { FOR_REHEARSAL } from '../../../lib/cluster/proxmox/storage.ts'
 import { hasStaleLock } from '../../../lib/cluster/state/locks.ts'
 import { outcomeOf } from '../../../lib/cluster/state/tasks.ts'
 import { OWN_TAG } from '../../../lib/workspaces/environments/build/ownership.ts'
+import { person } from '../../support/actions.ts'
 import type { Stage } from '../../support/stage.ts'
 import { stageSuite } from '../../support/stage.ts'
 
@@ -38,6 +39,18 @@ test('a single backup does not end the advice to add a guest to a job', async ()
   await (await stage.proxmox.guests.backup(guest, { storage: 'cluster-backup' })).outcome
   await stage.pass(seconds(60))
   assert.match(said(stage, 'guest.no-backup').join(), '303 homeassistant is in no backup job')
+
+  // A restore locks the guest as a creation does.
+  stage.world.guest(303).lock = 'create'
+  await stage.pass(minutes(3))
+  stage.world.guest(303).lock = undefined
+  await stage.pass(seconds(60))
+  assert.match(said(stage, 'guest.no-backup').join(), '303 homeassistant is in no backup job')
+
+  await stage.tools.call({ tool: 'guest_backup', args: { vmid: 303 }, caller: person })
+  await stage.pass(minutes(3), () => stage.tools.running().length === 0)
+  assert.is(stage.tools.last('guest/303').state, 'done')
+  assert.is(stage.incidents.active().find(({ object }) => object === 'guest/303').state, 'open')
 })
 
 test('a job names the guest that failed, until that guest is saved', async () => {

@@ -1,10 +1,12 @@
 /** Rows as schema 50 stored them, with their facts only in sentences, are read after their migration. */
+
 import * as assert from 'uvu/assert'
 import { rewriteOldIncidents } from '../../../lib/base/db/migration-steps/0074-old-incidents.ts'
 import { rewriteOldWork } from '../../../lib/base/db/migration-steps/0075-old-work.ts'
 import { incidentSentence } from '../../../lib/base/sentences/incidents.ts'
 import { jobSentence } from '../../../lib/base/sentences/jobs.ts'
 import { createIncidentStore } from '../../../lib/incidents/store.ts'
+import { readTimeline } from '../../../routes/incidents/timeline.ts'
 import { timelineOf } from '../../../views/incidents/story.ts'
 import { stageSuite } from '../../support/stage.ts'
 
@@ -64,7 +66,9 @@ test('incidents, jobs and actions have their facts', async () => {
   ])
     insert('incident_log', { incident: id, at: 1000, what, text, who })
   assert.equal(
-    timelineOf(incidents.entries(id)).map(({ text }) => text),
+    timelineOf(readTimeline({ incidents, tools: { action: () => undefined } }, id)).map(
+      ({ text }) => text,
+    ),
     [
       'Jarvis could not start 303 ha. Start guest: The disk is full.',
       'See /jobs/4 (job 4)',

@@ -7,6 +7,7 @@ import { endText } from '../../../lib/base/sentences/incidents.ts'
 import { storageKey } from '../../../lib/incidents/problems/scene.ts'
 import { canEnd, isRelated } from '../../../lib/incidents/related-actions.ts'
 import { tools } from '../../../lib/tools/registry.ts'
+import { readTimeline } from '../../../routes/incidents/timeline.ts'
 import { timelineOf } from '../../../views/incidents/story.ts'
 import { sceneOf } from '../../support/incidents.ts'
 import { waitFor } from '../../support/people-on-stage.ts'
@@ -15,7 +16,7 @@ import { incidentOf, stageSuite } from '../../support/stage.ts'
 
 const { test, open } = stageSuite('the timeline of an incident')
 
-const textsOf = (entries) => timelineOf(entries).map(({ text }) => text)
+const textsOf = (stage, id) => timelineOf(readTimeline(stage, id)).map(({ text }) => text)
 
 test('the start of a crashed guest is one row', async () => {
   const stage = await open()
@@ -23,7 +24,7 @@ test('the start of a crashed guest is one row', async () => {
   await stage.pass(minutes(2), () => incidentOf(stage, 'guest.crashed') !== undefined)
   const { id } = incidentOf(stage, 'guest.crashed')!
   await stage.pass(minutes(3))
-  assert.equal(textsOf(stage.incidents.entries(id)), [
+  assert.equal(textsOf(stage, id), [
     'Detected: 303 homeassistant ran out of memory and crashed.',
     'Jarvis started 303 homeassistant.',
     'Resolved.',
@@ -41,10 +42,7 @@ test('an action that is still running when the problem ends gets the credit', as
   await stage.pass(minutes(3), () => stage.incidents.find(id)?.endedAt !== undefined)
   assert.is(stage.incidents.find(id)!.endedBy, 'alice: Start 303 ha')
   stage.bus.emit('action.finished', { ...action, state: 'warnings', text: '', tookS: 1 })
-  assert.equal(textsOf(stage.incidents.entries(id)).slice(1), [
-    'alice started 303 ha, with warnings.',
-    'Resolved.',
-  ])
+  assert.equal(textsOf(stage, id).slice(1), ['alice started 303 ha, with warnings.', 'Resolved.'])
 })
 
 test('an action that fails afterwards loses the credit, and a repair takes none from a person', async () => {
@@ -133,16 +131,14 @@ test('an action that starts a job has only begun, and ends with that job', async
   const action = { id: 9, tool: 'guest_update', target: 'guest/303', label: '303 ha', by: 'alice' }
   stage.bus.emit('action.started', action)
   stage.bus.emit('action.finished', { ...action, state: 'done', text: '', job: 4, tookS: 1 })
-  assert.equal(textsOf(stage.incidents.entries(id)).slice(1), ['alice began to update 303 ha.'])
+  assert.equal(textsOf(stage, id).slice(1), ['alice began to update 303 ha.'])
   stage.bus.emit('job.ended', {
     id: 4,
     target: 'updates/default',
     state: 'failed',
     result: 'It failed.',
   })
-  assert.equal(textsOf(stage.incidents.entries(id)).slice(1), [
-    'alice tried to update 303 ha. It failed.',
-  ])
+  assert.equal(textsOf(stage, id).slice(1), ['It failed. alice asked for it.'])
   assert.is(stage.incidents.find(id).state, 'open')
 })
 

@@ -27,7 +27,7 @@ test('a restore test and an update that is rolled back are one row each, also fo
   const [, tested] = rowsOf(scene.jarvis, since)
   assert.match(tested, new RegExp(`^Restore test of 302 ${name} is done. The backup .* works: `))
   const rows = [
-    `The update of 3 packages in ${name} did not work, so Jarvis rolled it back. Everything works again.`,
+    `The update of 3 packages in ${name} did not work, so Jarvis rolled it back. Everything works again. alice asked for it.`,
     tested,
   ]
   assert.equal(rowsOf(scene.jarvis, since), rows)

@@ -112,6 +112,7 @@ export const plainText = (text: string): string =>
 export const inFull = (text: string): string =>
   text
     .split(/(?<=\.)\s+/)
+    .filter((part) => part.trim() !== '')
     .map(plainText)
     .join(' ')
 

@@ -1,4 +1,5 @@
 /** Compares each file of a service with the last version that has worked, however many saves lie between them. */
+
 import { minutes } from '../../../base/clock.ts'
 import { isBelow } from '../../../base/sanitize.ts'
 import {
@@ -19,6 +20,7 @@ import { differInPlaces } from '../../../cluster/changes/services/moved-data.ts'
 import { mayWrite } from '../../../cluster/changes/services/writers.ts'
 import type { Change, FileChange } from '../../../cluster/changes/types.ts'
 import type { Suspect } from '../record.ts'
+import { findNotBefore } from '../record.ts'
 import { findFaulty, NAMED_WEIGHT } from './faulty-passages.ts'
 import { isCleared, type OpenChange, type SuspectInquiry } from './inquiry.ts'
 import { beginsToReferTo, rateNaming, readVersions } from './naming.ts'
@@ -205,6 +207,7 @@ const judgeSeries = (saves: readonly Save[], inquiry: SuspectInquiry): FileSuspe
       kind: 'files',
       at: how === 'added' ? first.latest : save.latest,
       earliest: first.earliest,
+      ...findNotBefore(how === 'added' ? first : save),
       subject: path,
       how,
       isOwn,

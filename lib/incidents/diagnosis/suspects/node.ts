@@ -8,7 +8,7 @@ import { canRevertFile } from '../../../cluster/changes/services/compare.ts'
 import type { Change, PackageChange } from '../../../cluster/changes/types.ts'
 import { isNewerKernel } from '../../../cluster/probes/commands/kernel.ts'
 import type { GuestState } from '../../../cluster/state/types.ts'
-import { listDiagnoses, type Suspect } from '../record.ts'
+import { findNotBefore, listDiagnoses, type Suspect } from '../record.ts'
 import { findEditOfLine, listSuspectEdits } from './node-files.ts'
 import { listStandingItems } from './reverted.ts'
 import { type Timeline, UNPROVED_MS } from './settings.ts'
@@ -69,7 +69,7 @@ export const listNodeSuspects = (
       latest > findBegin(problem, timeline) && earliest <= timeline.failedAt,
   )
   const suspect = (
-    { id, kind, latest }: Change,
+    { id, kind, earliest, latest }: Change,
     name: string,
     what: Partial<Suspect>,
   ): Suspect => ({
@@ -77,6 +77,7 @@ export const listNodeSuspects = (
     changes: [id],
     kind,
     at: latest,
+    ...(kind === 'files' && findNotBefore({ earliest, latest })),
     evidence: timeline.isFirstStart ? 'first-start' : 'nearby',
     subject: `${name} on ${nameOf(node)}`,
     canRevert: kind === 'version',

@@ -72,8 +72,15 @@ const describeChange = ({
   return after ? `${subject} went from ${before} to ${after}` : `${subject} was removed`
 }
 
-const describeTime = ({ at }: Suspect, { now, timeZone = 'UTC' }: Moment): string =>
-  now - at < hours(12) ? `at ${timeOfDay(at, timeZone)}` : `on ${dayName(at, timeZone)}`
+const describeTime = (
+  { at, notBefore = at }: Suspect,
+  { now, timeZone = 'UTC' }: Moment,
+): string => {
+  if (now - at >= hours(12)) return `on ${dayName(at, timeZone)}`
+  const [from, to] = [timeOfDay(notBefore, timeZone), timeOfDay(at, timeZone)]
+  if (from === to) return `at ${to}`
+  return now - notBefore < hours(12) ? `between ${from} and ${to}` : `before ${to}`
+}
 
 /** This sentence is for an edit that has not caused a failure yet. */
 export const describeEdit = (suspect: Suspect, moment: Moment): string =>

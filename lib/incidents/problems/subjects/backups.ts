@@ -69,7 +69,10 @@ const missing: ProblemRule = {
         ...(uncovered ? adviseJob(job) : { nextStep: 'Back it up now.' }),
       }
     }),
-  sees: seesBackups,
+  // A restore has the lock of a creation, and says nothing about backup jobs.
+  sees: (scene, object) =>
+    seesBackups(scene, object) &&
+    !scene.snapshot.guests.some((one) => guestKey(one) === object && one.lock === 'create'),
 }
 
 const old: ProblemRule<'backupDays'> = {
