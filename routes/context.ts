@@ -3,6 +3,7 @@
 import type { HttpBindings } from '@hono/node-server'
 import type { Hono } from 'hono'
 import type { Voice } from '../lib/assistant/voice/voice.ts'
+import type { AppError } from '../lib/base/errors.ts'
 import type { SiteId } from '../lib/base/sites.ts'
 import type { AppLogs } from '../lib/cluster/applications/logs/logs.ts'
 import type { Proxmox } from '../lib/cluster/proxmox/client.ts'
@@ -113,6 +114,10 @@ export type HttpEnv = {
     nonce: string
     /** The declaration that the request has matched. */
     route?: Route | undefined
+    /** What a form has sent, the error that it got, and what its success says (`http/forms/answers.ts`). */
+    typed?: Record<string, unknown>
+    refusal?: AppError
+    notice?: string | undefined
   }
 }
 export type App = Hono<HttpEnv>

@@ -10,6 +10,7 @@ import * as essentials from './areas/essentials.ts'
 import { compress } from './compress.ts'
 import type { App, AppContext, HttpEnv } from './context.ts'
 import { createFailures } from './http/errors.ts'
+import { answerForms } from './http/forms/answers.ts'
 import { guard } from './http/guard.ts'
 import { isSafe } from './http/origin.ts'
 import { withoutPushSlash } from './http/push-path.ts'
@@ -94,7 +95,13 @@ const onlySetup = (): MiddlewareHandler<HttpEnv> => async (c, next) => {
 
 /** Passes each request to the router for the first word of its path. All routers share the middleware. */
 export const createSite = (app: AppContext): App => {
-  const middleware = [metricsOf(app).count, compress(), guard(app), taintReaders(app)]
+  const middleware = [
+    metricsOf(app).count,
+    compress(),
+    answerForms(app),
+    guard(app),
+    taintReaders(app),
+  ]
   if (app.config.mode === 'setup') middleware.push(onlySetup())
   const routers = new Map<string | undefined, App>()
   const site: App = new Hono<HttpEnv>({ getPath: pathOf })

@@ -344,12 +344,16 @@
 
   // Forms in rows are sent without leaving the page; the answer is the new row or an error
 
+  /** A form with fields leaves the page, and comes back with its input if it is refused. */
+  const FIELDS = 'input:not([type="hidden"]), select, textarea'
+
   /** An update can take a form out of its row before the answer arrives. */
   const sentFromRows = new WeakSet()
 
   document.addEventListener('submit', async (event) => {
     const form = event.target
-    const row = form.method === 'post' && rowOf(form)
+    const isOfPanel = form.closest('section[id^="panel-"]') && !form.querySelector(FIELDS)
+    const row = form.method === 'post' && isOfPanel && rowOf(form)
     if (!row || event.defaultPrevented) return
     event.preventDefault()
     sentFromRows.add(form)

@@ -162,6 +162,7 @@ const open = (area) => {
   const changed = EditorView.updateListener.of(({ docChanged, state, view }) => {
     if (!docChanged) return
     area.value = state.doc.toString()
+    area.dispatchEvent(new Event('input', { bubbles: true }))
     clearTimeout(timer)
     timer = setTimeout(check, CHECK_AFTER, view)
   })
@@ -193,6 +194,7 @@ const open = (area) => {
   area.hidden = true
   area.labels[0].hidden = true
   for (const id of ['keys', 'check']) document.getElementById(id)?.toggleAttribute('hidden')
+  if (area.ariaInvalid) document.getElementById(area.getAttribute('aria-describedby')).focus()
   check(view)
 }
 

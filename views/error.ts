@@ -6,7 +6,7 @@ import { paths } from '../lib/base/urls.ts'
 import { linkButton } from './components/button.ts'
 import { glyph, type StateSign } from './components/icons.ts'
 import { shown } from './components/safe-text.ts'
-import { withManualLinks } from './help/manual-links.ts'
+import { describeRefusal, isToldByDetails } from './forms/outcome.ts'
 import type { Html } from './layout.ts'
 
 export type NearLink = { title: string; href: string }
@@ -34,9 +34,6 @@ const signs: Partial<Record<AppErrorKind, StateSign>> = {
   busy: 'attention',
 }
 
-/** The error itself names a tool and the API, which mean nothing to a person who has filled in a form. */
-const WRONG_ENTRY = { message: 'An entry is not valid, so nothing was changed.', next: undefined }
-
 /** `code` = the HTTP status, for people who report the error. `back`: the page that led here. */
 export const failurePage = (
   p: AppError,
@@ -45,17 +42,15 @@ export const failurePage = (
   back: string = paths.hud(),
 ): { title: string; body: Html } => {
   const title = titles[p.kind] ?? 'Something went wrong'
-  const details = Object.entries(p.details ?? {}).filter(
+  const details = Object.entries((!isToldByDetails(p) && p.details) || {}).filter(
     ([name]) => name !== 'near' && name !== 'rule',
   )
-  const { message, next } = p.code === 'wrong-arguments' ? WRONG_ENTRY : p
   return {
     title,
     body: html`<div class="failure narrow">
 <p class="code">${glyph(signs[p.kind] ?? 'failed')}<span class="fig">${code}</span></p>
 <h1>${title}</h1>
-<p class="lead">${shown(message)}</p>
-${next ? html`<p class="lead">${withManualLinks(next)}</p>` : ''}
+<p class="lead">${describeRefusal(p)}</p>
 ${details.length === 0 ? '' : html`<dl class="pairs">${details.map(([k, v]) => html`<div><dt>${shown(k)}</dt><dd>${shown(v)}</dd></div>`)}</dl>`}
 ${near.length === 0 ? '' : html`<p>Did you mean:</p>\n<ul class="near">${near.map((l) => html`<li><a href="${l.href}">${l.title}</a></li>`)}</ul>`}
 <p>${linkButton({ text: back === paths.hud() ? 'Go to the dashboard' : 'Go back', kind: 'primary', href: back })}</p>

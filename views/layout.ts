@@ -1,6 +1,6 @@
 /** The frame of every page: title, navigation, STOP, and warnings that everybody must see. */
 
-import { html } from 'hono/html'
+import { html, raw } from 'hono/html'
 import { isFresh } from '../lib/base/clock.ts'
 import { timeOfDay } from '../lib/base/format.ts'
 import { type LiveName, paths } from '../lib/base/urls.ts'
@@ -19,6 +19,7 @@ import {
   tabRow,
 } from './components/navigation.ts'
 import { shown } from './components/safe-text.ts'
+import { TOASTS } from './forms/outcome.ts'
 import { palette } from './help/palette.ts'
 import { tourStrip } from './help/tour.ts'
 import { type Reloading, reloadingHead, reloadingNote, USUAL_RELOAD_S } from './live/reloading.ts'
@@ -151,7 +152,7 @@ ${reloading ? reloadingNote(reloading) : ''}${warnings(around)}${around.siteFilt
     ? body
     : html`<main id="main" class="place" tabindex="-1">\n${relatedPages(around)}${body}\n</main>`
 }
-${isLogin ? corner(around) : ''}${around.who === undefined || isLogin || around.isWall ? '' : footBar(thumb(around))}<div id="toasts" class="toasts"></div>
+${isLogin ? corner(around) : ''}${around.who === undefined || isLogin || around.isWall ? '' : footBar(thumb(around))}${raw(TOASTS)}</div>
 <p id="say" class="unseen" role="status"></p><p id="alarm" class="unseen" role="alert"></p>
 ${around.who === undefined || around.mode === 'setup' ? '' : feed(['sentence', ...(live ?? [])], since, around.siteFilter?.chosen)}
 ${[...around.scripts, ...assets.filter((url) => !isSheet(url))].map(scriptTag)}</body>

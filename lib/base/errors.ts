@@ -36,11 +36,13 @@ export type OutcomeCode =
   | 'no-repository'
   | 'bad-backup' // it does not restore, or what it holds does not work
   | 'wrong-arguments' // of a tool; its description says which are right
+  | 'wrong-fields' // of a request; its details say all that its message does
 
 export type AppErrorOptions = {
   next?: string
   code?: OutcomeCode | undefined
   cause?: unknown
+  /** `field` names the field of a form beside which the message belongs. */
   details?: Record<string, string>
 }
 

@@ -18,14 +18,23 @@ export const ownPassword = () => ({
   username: maybe(LONGEST).meta({ description: 'For password managers; not read' }),
 })
 
+/** The message of a login speaks of a name too, which these forms do not have. */
+export const asOwnPassword = (error: AppError, field: string): AppError =>
+  error.kind === 'unauthorized'
+    ? new AppError('unauthorized', 'That is not your password.', { details: { field } })
+    : error
+
 /** Checks it like a login. Throws `unauthorized`, `busy`, or `forbidden` for tokens. */
 export const demandPassword = async (c: Ctx, app: AppContext, password = ''): Promise<void> => {
   const { name, from } = personIn(c)
-  if (password === '') throw new AppError('unauthorized', 'Enter your password to confirm this.')
+  if (password === '')
+    throw new AppError('unauthorized', 'Enter your password to confirm this.', {
+      details: { field: 'password' },
+    })
   const proven = await known(app.auth.logins.prove({ name, password, from }))
   if (proven.error) {
     recordRefusal(c, app, 'password.check', proven.error)
-    throw proven.error
+    throw asOwnPassword(proven.error, 'password')
   }
   if (!proven.value.isConfirmed) throw unconfirmedLogin()
 }

@@ -2,7 +2,7 @@
 
 import * as z from 'zod'
 import { singleValues } from '../../lib/base/config/schema.ts'
-import { AppError, errorText } from '../../lib/base/errors.ts'
+import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { type HostEntry, isSameHost } from '../../lib/safety/accounts/accepted-hosts.ts'
 import { configuredHosts } from '../../lib/safety/certificates/certificates.ts'
@@ -10,11 +10,9 @@ import { type HostsPage, hostsJson, hostsPage, hostsText } from '../../views/acc
 import { toPart } from '../../views/account/parts.ts'
 import type { AppContext } from '../context.ts'
 import { record } from '../http/audit-log.ts'
-import { statusOf } from '../http/errors.ts'
 import { bareName, createHostRule } from '../http/origin.ts'
-import { type Ctx, sendPage } from '../http/respond.ts'
-import { type FormMistake, pageTypes, route } from '../http/route.ts'
-import { readDone } from './parts.ts'
+import type { Ctx } from '../http/respond.ts'
+import { pageTypes, route } from '../http/route.ts'
 
 const DONE = {
   name: 'Jarvis now answers to that name.',
@@ -43,8 +41,7 @@ const response = () =>
 const modelFor = (c: Ctx, app: AppContext): HostsPage =>
   c.get('caller')?.session ? modelOf(app) : { ...modelOf(app), seen: [] }
 
-export const hostsPart = (c: Ctx, app: AppContext) =>
-  hostsPage({ ...modelFor(c, app), done: readDone(c, DONE, 'hosts') })
+export const hostsPart = (c: Ctx, app: AppContext) => hostsPage(modelFor(c, app))
 
 export const showHosts = route(
   {
@@ -53,8 +50,6 @@ export const showHosts = route(
     scope: 'admin',
     duringSetup: true,
     summary: 'The host names that Jarvis answers to, and the proxies that it trusts.',
-    query: () =>
-      z.object({ done: z.string().optional().meta({ description: 'What was just changed.' }) }),
     response,
     types: pageTypes,
     movedTo: toPart('hosts'),
@@ -74,10 +69,6 @@ const change = {
   person: 'Only a person changes how Jarvis is reached.',
   duringSetup: true,
   response,
-  again({ c, error }: FormMistake, app: AppContext) {
-    const page = hostsPage({ ...modelOf(app), fault: errorText(error) })
-    return sendPage(c, app, { ...page, status: statusOf[error.kind] as 404 | 409 | 422 })
-  },
 } as const
 
 const parseValue = ({ kind, value }: HostEntry): string => {
@@ -106,7 +97,7 @@ export const acceptHost = route(
     app.auth.hosts.accept({ kind, value, tellsVisitors: tellsVisitors === 'yes' })
     // The next regular look at the certificate may be a minute away.
     if (kind === 'name') void app.certificates.reachedAs(value, 'person')
-    return done(`${paths.hosts()}?done=${kind}`, { json: () => hostsJson(modelOf(app)) })
+    return done(paths.hosts(), { says: DONE[kind], json: () => hostsJson(modelOf(app)) })
   },
 )
 
@@ -133,6 +124,6 @@ export const removeHost = route(
       )
     record(c, app, `${body.kind}.remove`, 'done', { name: body.value })
     hosts.remove(body)
-    return done(`${paths.hosts()}?done=removed`, { json: () => hostsJson(modelOf(app)) })
+    return done(paths.hosts(), { says: DONE.removed, json: () => hostsJson(modelOf(app)) })
   },
 )

@@ -18,7 +18,7 @@ import { type Ctx, formOf, sendJson } from '../http/respond.ts'
 import { type Route, route } from '../http/route.ts'
 import { demandPassword, ownPassword } from './demand-password.ts'
 import * as schemas from './schemas.ts'
-import { formAgain, pathOf, redirectBack, showSettings } from './settings-page.ts'
+import { pathOf, redirectBack, showSettings } from './settings-page.ts'
 
 /** The differences between tokens and wall keys. */
 type Kind = {
@@ -86,7 +86,6 @@ const makeKey = (kind: Kind) =>
       outcomes: {
         401: 'A token with the scope admin needs the password of the person who makes it.',
       },
-      again: formAgain(kind.section),
     },
     async ({ c, caller, body: { name, expires, password, ...asked } }, app) => {
       neverCompress(c)

@@ -1,7 +1,6 @@
 /** `/settings/secrets`: sets and removes secrets. No answer contains a value. */
 
 import * as z from 'zod'
-import { errorText } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { secretJson, secretsText } from '../../lib/safety/secrets/describe.ts'
 import { LONGEST_SECRET } from '../../lib/safety/secrets/secrets.ts'
@@ -9,11 +8,9 @@ import { toPart } from '../../views/account/parts.ts'
 import { type SecretsPage, secretsPage } from '../../views/account/secrets.ts'
 import type { AppContext } from '../context.ts'
 import { record } from '../http/audit-log.ts'
-import { statusOf } from '../http/errors.ts'
 import { noFields, text } from '../http/fields.ts'
-import { type Ctx, type JsonOf, sendPage } from '../http/respond.ts'
+import type { JsonOf } from '../http/respond.ts'
 import { type Done, pageTypes, route } from '../http/route.ts'
-import { readDone } from './parts.ts'
 import * as schemas from './schemas.ts'
 
 const doneMessages: Record<string, string> = {
@@ -24,19 +21,17 @@ const doneMessages: Record<string, string> = {
 const person = 'Only a person changes secrets.'
 
 const done = (what: string): [next: string, answer: Done<JsonOf<typeof schemas.done>>] => [
-  `${paths.secrets()}?done=${what}`,
-  { json: () => ({ done: true }) },
+  paths.secrets(),
+  { says: doneMessages[what], json: () => ({ done: true }) },
 ]
 
-const modelOf = (app: AppContext, more: Partial<SecretsPage>): SecretsPage => ({
+const modelOf = (app: AppContext): SecretsPage => ({
   now: app.clock.now(),
   timeZone: app.config.timeZone,
   secrets: app.secrets.list(),
-  ...more,
 })
 
-export const secretsPart = (c: Ctx, app: AppContext) =>
-  secretsPage(modelOf(app, { done: readDone(c, doneMessages, 'secrets') }))
+export const secretsPart = (app: AppContext) => secretsPage(modelOf(app))
 
 export const showSecrets = route(
   {
@@ -44,14 +39,12 @@ export const showSecrets = route(
     path: paths.secrets(),
     scope: 'admin',
     summary: 'The names of the stored secrets, when each was set and last used. Never a value.',
-    query: () =>
-      z.object({ done: z.string().optional().meta({ description: 'What was just changed.' }) }),
     response: schemas.secrets,
     types: pageTypes,
     movedTo: toPart('secrets'),
   },
   ({ send }, app) => {
-    const model = modelOf(app, {})
+    const model = modelOf(app)
     return send({
       text: () => secretsText(model.secrets, model.now),
       json: () => ({ secrets: model.secrets.map(secretJson) }),
@@ -70,8 +63,6 @@ export const setSecret = route(
       z.strictObject({ name: text(200).default(''), value: text(LONGEST_SECRET).default('') }),
     response: schemas.done,
     outcomes: { 409: 'The file of the secret store is damaged.' },
-    again: ({ c, error, typed }, app) =>
-      formAgain(c, app, errorText(error), typed.name, statusOf[error.kind] as 422),
   },
   ({ c, caller, body: { name, value }, done: answer }, app) => {
     app.secrets.set(name, value, caller.name)
@@ -79,14 +70,6 @@ export const setSecret = route(
     return answer(...done('set'))
   },
 )
-
-const formAgain = (
-  c: Ctx,
-  app: AppContext,
-  fault: string,
-  name: string | undefined,
-  status: 409 | 422,
-) => sendPage(c, app, { ...secretsPage(modelOf(app, { fault, name })), status })
 
 export const removeSecret = route(
   {

@@ -1,12 +1,10 @@
-/** The settings page, which every form of it shows again: with a mistake, or with what was done. */
+/** The parts of the settings that belong to the account and its keys. */
 
 import { getCookie } from 'hono/cookie'
 import { versionWithCommit } from '../../lib/base/config/build.ts'
-import { errorText } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { MIN_LENGTH } from '../../lib/safety/accounts/password.ts'
 import {
-  type Section,
   type SettingsPage,
   type SettingsTab,
   settingsJson,
@@ -14,20 +12,9 @@ import {
 } from '../../views/account/settings.ts'
 import { neverCompress } from '../compress.ts'
 import type { AppContext } from '../context.ts'
-import { statusOf } from '../http/errors.ts'
 import { type Ctx, formOf, sendPage, sendUndeclaredJson, varies } from '../http/respond.ts'
-import type { Done, FormMistake } from '../http/route.ts'
+import type { Done } from '../http/route.ts'
 import { isDense, KEYS_COOKIE, lookOf } from './appearance.ts'
-import { readDone } from './parts.ts'
-
-/** Shows the page with the form again, with the error. */
-export const formAgain =
-  (form: Section) =>
-  ({ c, error }: Pick<FormMistake, 'c' | 'error'>, app: AppContext) => {
-    const status = statusOf[error.kind] as 401 | 409 | 422 | 429
-    const tab: SettingsTab = form === 'password' || form === 'sessions' ? 'profile' : form
-    return showSettings(c, app, { tab, fault: { form, text: errorText(error) } }, status)
-  }
 
 export const pathOf = (tab: string): string =>
   tab === 'tokens'
@@ -40,8 +27,9 @@ export const pathOf = (tab: string): string =>
 
 /** Redirects to the tab of the form, which shows the result. */
 export const redirectBack = (what: string): [next: string, answer: Done<{ done: true }>] => [
-  `${pathOf(what)}?done=${what}`,
-  { json: () => ({ done: true }) },
+  // A new password leads to the keys that still work.
+  what === 'password' ? `${paths.settings()}?done=password` : pathOf(what),
+  { says: doneMessages[what], json: () => ({ done: true }) },
 ]
 
 /** The person who looks at the page; undefined for a token. */
@@ -54,7 +42,7 @@ export const isOwnSession = (c: Ctx, session: string) => c.get('caller')?.sessio
 
 const doneMessages: Record<string, string> = {
   session: 'That session has ended.',
-  sessions: 'All other sessions have ended.',
+  sessions: 'All other sessions of your account have ended.',
   tokens: 'The token is revoked.',
   'wall-keys': 'The wall key is revoked.',
   'own-keys': 'All these keys are revoked.',
@@ -69,15 +57,14 @@ export const ownPart = (
   tab: SettingsTab,
   leftKeys: SettingsPage['leftKeys'] = [],
 ) => {
-  const done = readDone(c, doneMessages, tab === 'profile' ? undefined : tab)
-  return settingsPage({ ...settingsOf(c, app), tab, done, leftKeys })
+  return settingsPage({ ...settingsOf(c, app), tab, leftKeys })
 }
 
 export const showSettings = (
   c: Ctx,
   app: AppContext,
   more: Partial<SettingsPage>,
-  status: 200 | 201 | 401 | 409 | 422 | 429 = 200,
+  status: 200 | 201 = 200,
 ) => {
   neverCompress(c)
   const model: SettingsPage = { ...settingsOf(c, app), ...more }

@@ -14,13 +14,12 @@ import { personIn } from '../http/request.ts'
 import { formOf, sendPage, varies } from '../http/respond.ts'
 import { route } from '../http/route.ts'
 import { sorts } from './appearance.ts'
-import { demandPassword, ownPassword } from './demand-password.ts'
+import { asOwnPassword, demandPassword, ownPassword } from './demand-password.ts'
 import { loginPart } from './factors/settings.ts'
 import * as schemas from './schemas.ts'
 import { keepChoice } from './set-appearance.ts'
 import {
   accountIn,
-  formAgain,
   isOwnSession,
   ownPart,
   pathOf,
@@ -71,7 +70,6 @@ const sessionForm = {
   body: () => z.strictObject(ownPassword()),
   response: schemas.done,
   outcomes: { 401: 'Another session than this one needs your password.' },
-  again: formAgain('sessions'),
 } as const
 
 export const endSession = route(
@@ -128,17 +126,19 @@ export const changePassword = route(
       }),
     response: schemas.done,
     outcomes: { 401: 'The current password is wrong.', 429: 'Too many tries.' },
-    again: formAgain('password'),
   },
   async ({ c, body: { current, next, again = next }, done }, app) => {
     const { name, from, session } = personIn(c)
     const change = async () => {
-      if (again !== next) throw new AppError('invalid', 'The new passwords do not match.')
+      if (again !== next)
+        throw new AppError('invalid', 'The new passwords do not match.', {
+          details: { field: 'again' },
+        })
       return app.auth.logins.changePassword({ name, current, next, from, keep: session })
     }
     const changed = await known(change())
     record(c, app, 'password.change', changed.error ? 'refused' : 'done')
-    if (changed.error) throw changed.error
+    if (changed.error) throw asOwnPassword(changed.error, 'current')
     return done(...redirectBack('password'))
   },
 )

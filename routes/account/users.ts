@@ -1,7 +1,7 @@
 /** The page of the accounts: their roles, invitations, and logins that wait for a confirmation. */
 
 import * as z from 'zod'
-import { AppError, errorText } from '../../lib/base/errors.ts'
+import { AppError } from '../../lib/base/errors.ts'
 import type { By } from '../../lib/base/requester.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Account } from '../../lib/safety/accounts/accounts.ts'
@@ -10,14 +10,12 @@ import { type UsersPage, usersJson, usersPage, usersText } from '../../views/acc
 import { neverCompress } from '../compress.ts'
 import type { AppContext } from '../context.ts'
 import { record } from '../http/audit-log.ts'
-import { statusOf } from '../http/errors.ts'
 import { noFields, onlyNext } from '../http/fields.ts'
 import { baseOf } from '../http/public-url.ts'
 import { backTo, callerIn, idFrom, personIn } from '../http/request.ts'
 import { type Ctx, formOf, type JsonOf, sendJson, sendPage } from '../http/respond.ts'
-import { type Done, type FormMistake, pageTypes, route } from '../http/route.ts'
+import { type Done, pageTypes, route } from '../http/route.ts'
 import { demandPassword, ownPassword } from './demand-password.ts'
-import { readDone } from './parts.ts'
 import * as schemas from './schemas.ts'
 import { ownPart } from './settings-page.ts'
 
@@ -35,13 +33,11 @@ export const show = route(
     path: paths.users(),
     scope: 'admin',
     summary: 'The accounts with their roles, and open invitations.',
-    query: () =>
-      z.object({ done: z.string().optional().meta({ description: 'What was just changed.' }) }),
     response: schemas.users,
     types: pageTypes,
   },
   ({ c, send }, app) => {
-    const page = { ...pageOf(c, app), done: readDone(c, doneMessages) }
+    const page = pageOf(c, app)
     neverCompress(c)
     return send({
       html: () =>
@@ -68,21 +64,9 @@ const pageOf = (c: Ctx, { auth, clock, config }: AppContext): UsersPage => {
   }
 }
 
-type AMistake = Pick<FormMistake, 'c' | 'error'> & { params: { id?: string } }
-
-/** The page again with the form and its mistake. */
-const again =
-  (form: string) =>
-  ({ c, error, params }: AMistake, app: AppContext) => {
-    neverCompress(c)
-    const fault = { form: params.id ? `${form}-${params.id}` : form, text: errorText(error) }
-    const status = statusOf[error.kind] as 401 | 404 | 409 | 422 | 429
-    return sendPage(c, app, { ...usersPage({ ...pageOf(c, app), fault }), status })
-  }
-
 const redirectBack = (what: string): [next: string, answer: Done<JsonOf<typeof schemas.done>>] => [
-  `${paths.users()}?done=${what}`,
-  { json: () => ({ done: true }) },
+  paths.users(),
+  { says: doneMessages[what], json: () => ({ done: true }) },
 ]
 
 const person = 'Only a person changes accounts, not a token.'
@@ -107,7 +91,6 @@ export const changeRole = route(
     body: () => z.strictObject({ role: z.enum(['view', 'operate', 'admin']), ...ownPassword() }),
     response: schemas.done,
     outcomes: { 401: 'Your password is wrong.', 409: 'It is the only admin.' },
-    again: again('user'),
   },
   async ({ c, params, body: { role, password }, done }, app) => {
     const account = demand(app, params.id)
@@ -130,7 +113,6 @@ export const remove = route(
     body: () => z.strictObject({ role: z.string().optional(), ...ownPassword() }),
     response: schemas.done,
     outcomes: { 401: 'Your password is wrong.', 409: 'It is the only admin.' },
-    again: again('user'),
   },
   async ({ c, params, body: { password }, done }, app) => {
     const account = demand(app, params.id)
@@ -152,7 +134,6 @@ export const confirm = route(
     body: () => z.strictObject(ownPassword()),
     response: schemas.done,
     outcomes: { 401: 'Your password is wrong.' },
-    again: again('confirm'),
   },
   async ({ c, params, body: { password }, done }, app) => {
     const account = demand(app, params.id)
@@ -198,7 +179,6 @@ export const invite = route(
     status: 201,
     types: ['text/html'],
     outcomes: { 401: 'Your password is wrong.' },
-    again: again('invite'),
   },
   async ({ c, body: { role, password } }, app) => {
     neverCompress(c)

@@ -1,7 +1,7 @@
 /** `/settings/alerts`: channels, topics and quiet hours. Only a person with the password changes them. */
 
 import * as z from 'zod'
-import { AppError, errorText, messageOf, toAppError } from '../../lib/base/errors.ts'
+import { AppError, messageOf } from '../../lib/base/errors.ts'
 import { parseTimeOfDay } from '../../lib/base/input/values.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Channel } from '../../lib/incidents/alerts/channel-store.ts'
@@ -19,12 +19,11 @@ import { demandPassword } from '../account/demand-password.ts'
 import { neverCompress } from '../compress.ts'
 import type { AppContext } from '../context.ts'
 import { record } from '../http/audit-log.ts'
-import { statusOf } from '../http/errors.ts'
 import { maybe, noFields, text } from '../http/fields.ts'
 import { baseForOtherDevices, baseOf } from '../http/public-url.ts'
 import { callerIn, idFrom, isPerson } from '../http/request.ts'
-import { type Ctx, formOf, type JsonOf, sendPage } from '../http/respond.ts'
-import { type Done, type FormMistake, pageTypes, route } from '../http/route.ts'
+import type { Ctx, JsonOf } from '../http/respond.ts'
+import { type Done, pageTypes, route } from '../http/route.ts'
 import * as schemas from './schemas.ts'
 import { thisDevice } from './this-device.ts'
 
@@ -111,16 +110,9 @@ export const show = route(
     types: pageTypes,
   },
   async ({ c, query: { done = '' }, send }, app) => {
-    const tested = /^test-(\d{1,6})$/.exec(done)?.[1]
-    const said = tested
-      ? `The test message was delivered in ${(Math.ceil(Number(tested) / 100) / 10).toFixed(1)} s.`
-      : doneMessages[done]
     const added =
       done === 'added' ? Math.max(...app.alerts.channels().map(({ id }) => id)) : undefined
-    const model = await modelOf(c, app, { done: said, added })
-    // The page is loaded again after the pairing, when its link is gone.
-    if (done === 'invited' && ![...model.pairings.values()].some(({ invitation }) => invitation))
-      model.done = undefined
+    const model = await modelOf(c, app, { added })
     return send({
       html: () => alertsPage(model),
       text: () => JSON.stringify(alertsJson(model), null, 2),
@@ -133,12 +125,14 @@ const redirectBack = async (
   c: Ctx,
   app: AppContext,
   what: string,
+  says = doneMessages[what],
 ): Promise<[string, Done<JsonOf<typeof schemas.alerts>>]> => {
   const model = await modelOf(c, app)
-  return [`${paths.alerts()}?done=${what}`, { json: () => alertsJson(model) }]
+  const next = what === 'added' ? `${paths.alerts()}?done=added` : paths.alerts()
+  return [next, { says, json: () => alertsJson(model) }]
 }
 
-/** Common options of the forms; a mistake shows the form again. */
+/** Common options of the forms. */
 const change = {
   method: 'post',
   scope: 'admin',
@@ -147,21 +141,9 @@ const change = {
   outcomes: { 401: 'The password is wrong.', 409: 'The name is taken.' },
 } as const
 
-const again =
-  (form: (path: string) => string) =>
-  async ({ c, error, typed }: FormMistake, app: AppContext) =>
-    sendPage(c, app, {
-      ...alertsPage(
-        await modelOf(c, app, { fault: { form: form(c.req.path), text: errorText(error) }, typed }),
-      ),
-      status: statusOf[error.kind] as 401 | 409 | 422,
-    })
-
 /** The server cannot know its address in a container or behind a proxy, but the admin has just used it. */
 const rememberAddress = (c: Ctx, app: AppContext) =>
   app.alerts.rememberAddress(baseForOtherDevices(c, app) ?? baseOf(c, app))
-
-const ownForm = (path: string) => `channel-${path.split('/').at(3)}`
 
 type Fields = { [name: string]: unknown }
 const settingsIn = (kind: string, body: Fields) =>
@@ -190,15 +172,16 @@ export const add = route(
     summary: 'Adds a channel. Critical problems, failures and approvals are sent there at first.',
     body: () =>
       z.strictObject({ ...schemas.channelFields(), name: text(60).pipe(z.string().trim().min(1)) }),
-    again: again(() => 'new'),
   },
   async ({ c, caller, body, done }, app) => {
     await demandPassword(c, app, body.password)
     const { kind, name, secret } = body
     const settings = settingsIn(kind, body)
     const type = typeOf(kind)
-    const mistake = type?.secret?.check?.(secret ?? '') ?? type?.whyPublic?.(settings)
-    if (mistake) throw new AppError('invalid', mistake)
+    const ofSecret = type?.secret?.check?.(secret ?? '')
+    const mistake = ofSecret ?? type?.whyPublic?.(settings)
+    if (mistake)
+      throw new AppError('invalid', mistake, ofSecret ? { details: { field: 'secret' } } : {})
     const channel = app.alerts.add({ kind, name, settings, topics: firstTopics(kind) }, caller.name)
     if (secret) app.secrets.set(secretNameOf(channel), secret, caller.name)
     rememberAddress(c, app)
@@ -222,7 +205,6 @@ export const save = route(
     summary: 'Changes a channel. The old recipients are told.',
     params: id,
     body: () => z.strictObject(schemas.channelFields()),
-    again: again(ownForm),
   },
   async ({ c, caller, params, body, done }, app) => {
     await demandPassword(c, app, body.password)
@@ -261,7 +243,6 @@ export const chooseTopics = route(
       z
         .object({ password: text(1024) })
         .catchall(maybe(10).meta({ description: 'A topic and a channel, such as `critical-3`.' })),
-    again: again(() => 'topics'),
   },
   async ({ c, body, done }, app) => {
     await demandPassword(c, app, body.password)
@@ -296,17 +277,12 @@ export const test = route(
     params: id,
     body: noFields,
     outcomes: { 502: 'It was not delivered, and why.' },
-    again: again(ownForm),
   },
   async ({ c, params, done }, app) => {
     rememberAddress(c, app)
-    const took = await app.alerts.test(channelIn(app, params.id).id).catch((thrown: unknown) => {
-      const error = toAppError(thrown)
-      // As a mistake in the form, it is shown beside the settings that caused it.
-      const isInForm = error.kind === 'failed' && formOf(c) === 'html'
-      throw isInForm ? new AppError('invalid', errorText(error)) : thrown
-    })
-    return done(...(await redirectBack(c, app, `test-${took}`)))
+    const took = await app.alerts.test(channelIn(app, params.id).id)
+    const says = `The test message was delivered in ${(Math.ceil(took / 100) / 10).toFixed(1)} s.`
+    return done(...(await redirectBack(c, app, 'test', says)))
   },
 )
 
@@ -317,7 +293,6 @@ export const pair = route(
     summary: 'Makes the link that pairs your account with the bot of a Telegram channel.',
     params: id,
     body: () => z.strictObject({ password: text(1024) }),
-    again: again(ownForm),
   },
   async ({ c, caller, params, body, done }, app) => {
     await demandPassword(c, app, body.password)
@@ -339,7 +314,6 @@ export const unpair = route(
     summary: 'Ends the pairing of an account with the bot of a Telegram channel.',
     params: id,
     body: () => z.strictObject({ account: text(40), password: text(1024) }),
-    again: again(ownForm),
   },
   async ({ c, caller, params, body: { account, password }, done }, app) => {
     await demandPassword(c, app, password)
@@ -361,7 +335,6 @@ export const remove = route(
     params: id,
     // The button is in the form that changes the channel, whose other fields come along.
     body: () => z.object({ password: text(1024) }),
-    again: again(ownForm),
   },
   async ({ c, caller, params, body, done }, app) => {
     await demandPassword(c, app, body.password)
@@ -382,7 +355,6 @@ export const quiet = route(
     path: paths.alertQuiet(),
     summary: 'Sets the hours in which only critical messages are sent.',
     body: () => z.strictObject({ from: maybe(10), until: maybe(10) }),
-    again: again(() => 'quiet'),
   },
   async ({ c, body, done }, app) => {
     const [from, until] = [body.from, body.until].map((time) => time && parseTimeOfDay(time))

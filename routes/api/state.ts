@@ -47,7 +47,10 @@ export const showEvents = route(
     response: schemas.eventsPage,
   },
   ({ c, caller }, app) => {
-    const wanted = wantedEvents(c.req.queries())
+    const wanted = wantedEvents(c.req.queries(), {
+      now: app.clock.now(),
+      timeZone: app.config.timeZone,
+    })
     const rows = app.events.query({ ...wanted, openOnly: caller.scope === 'view' })
     const last = rows.length === wanted.limit ? rows.at(-1) : undefined
     const page = { events: rows.map(eventJson), next: last?.id ?? null }

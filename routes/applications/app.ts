@@ -23,7 +23,6 @@ import {
 import { measureAvailability, SHOWN_DAYS } from '../../views/applications/availability.ts'
 import { listEntries } from '../../views/applications/history.ts'
 import { listAssurances, type ProtectionView } from '../../views/applications/protection.ts'
-import type { SettingsForms } from '../../views/applications/settings.ts'
 import { appsRevision, listTiles } from '../../views/applications/tiles.ts'
 import { hasUpdate } from '../../views/applications/update.ts'
 import { usageJson } from '../../views/applications/usage.ts'
@@ -178,12 +177,7 @@ const readProtection = (
   }
 }
 
-const readPage = (
-  app: AppContext,
-  caller: Caller,
-  application: JudgedApplication,
-  refused?: SettingsForms['refused'],
-): AppPage => {
+const readPage = (app: AppContext, caller: Caller, application: JudgedApplication): AppPage => {
   const { id, site, machine, checks } = application
   const state = readState(app, caller, application)
   const protection = readProtection(app, application)
@@ -207,7 +201,6 @@ const readPage = (
       ? {
           application,
           neighbours: app.applications.listOn(site, machine).filter((one) => one.id !== id),
-          refused,
         }
       : undefined,
   }
@@ -215,13 +208,6 @@ const readPage = (
 
 const drawPage = (app: AppContext, page: AppPage): PageBody =>
   appPage(page, appsRevision(app.cluster.snapshot(), extraOf(app, false)).html)
-
-export const drawRefusal = (
-  app: AppContext,
-  caller: Caller,
-  id: string,
-  refused: SettingsForms['refused'],
-): PageBody => drawPage(app, readPage(app, caller, findApplication(app, id), refused))
 
 export const showApp = route(
   {

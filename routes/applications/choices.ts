@@ -9,12 +9,8 @@ import type { JudgedApplication } from '../../lib/cluster/applications/types.ts'
 import { shown } from '../../views/components/safe-text.ts'
 import type { AppContext } from '../context.ts'
 import { record } from '../http/audit-log.ts'
-import { statusOf } from '../http/errors.ts'
 import { maybe, text } from '../http/fields.ts'
-import { callerIn } from '../http/request.ts'
-import { sendPage } from '../http/respond.ts'
 import { type Route, route } from '../http/route.ts'
-import { drawRefusal } from './app.ts'
 import { APP_PARAMS, findApplication, NO_SUCH_APP } from './find.ts'
 
 const LONGEST_NAME = 60
@@ -51,10 +47,6 @@ const choose = <Body extends Record<string, string | boolean | undefined>>(
       body,
       response: () => z.strictObject({ id: z.string(), name: z.string() }),
       outcomes: NO_SUCH_APP,
-      again({ c, params, error, typed }, app) {
-        const page = drawRefusal(app, callerIn(c), params.id, { fault: error.message, typed })
-        return sendPage(c, app, { ...page, status: statusOf[error.kind] })
-      },
     },
     ({ c, params, body, done }, app) => {
       const application = findApplication(app, params.id)
@@ -70,7 +62,7 @@ const choose = <Body extends Record<string, string | boolean | undefined>>(
         application: id,
         ...Object.fromEntries(told),
       })
-      return done(paths.app(id), { json: () => ({ id, name }) })
+      return done(paths.app(id), { json: () => ({ id, name }), says: 'Your change is saved.' })
     },
   )
 

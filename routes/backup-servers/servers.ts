@@ -1,22 +1,14 @@
 /** `/backup-servers`: shows the last poll, and starts jobs through the tool executor. */
 import * as z from 'zod'
-import { errorText } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { jobKinds } from '../../lib/cluster/backups/words.ts'
 import { roleToRun } from '../../lib/cluster/pbs/rights.ts'
 import { type Caller, covers } from '../../lib/safety/accounts/auth.ts'
-import {
-  type ServersPage,
-  serversJson,
-  serversPage,
-  serversText,
-} from '../../views/backup-servers/servers.ts'
+import { type ServersPage, serversJson, serversText } from '../../views/backup-servers/servers.ts'
 import { actionOutcomes, answerAction, patienceFor } from '../cluster/actions.ts'
 import { actionDone } from '../cluster/schemas.ts'
 import type { AppContext } from '../context.ts'
-import { statusOf } from '../http/errors.ts'
 import { text } from '../http/fields.ts'
-import { formOf, sendPage } from '../http/respond.ts'
 import { pageTypes, type Route, route } from '../http/route.ts'
 import * as files from './files.ts'
 import * as schemas from './schemas.ts'
@@ -72,10 +64,6 @@ const act = (action: 'run' | 'verify', summary: string, body: () => z.ZodType<ob
     async ({ c, caller, params, body: fields }, app) => {
       const request = { tool: `backup_server_${action}`, args: { ...fields, ...params }, caller }
       const result = await app.tools.call({ ...request, waitMs: patienceFor(c) })
-      if (result.error && !result.approval && formOf(c) === 'html') {
-        const page = serversPage({ ...readServers(app, caller), fault: errorText(result.error) })
-        return sendPage(c, app, { ...page, status: statusOf[result.error.kind] })
-      }
       return answerAction(c, result, () => '', paths.backupServerPanels())
     },
   )

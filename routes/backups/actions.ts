@@ -2,17 +2,11 @@
 import * as z from 'zod'
 import { AppError } from '../../lib/base/errors.ts'
 import { type BackupAction, backupActions, paths } from '../../lib/base/urls.ts'
-import { faultText, type RefusedBackupForm } from '../../views/backups/forms.ts'
-import { guestBackupsPage } from '../../views/backups/guest.ts'
-import { backupsPage } from '../../views/backups/overview.ts'
 import { actionOutcomes, answerAction, guestArgs, patienceFor } from '../cluster/actions.ts'
 import { actionDone } from '../cluster/schemas.ts'
-import { statusOf } from '../http/errors.ts'
 import { maybe, maybeWhole, text, whole } from '../http/fields.ts'
-import { sendPage } from '../http/respond.ts'
 import { type Route, route } from '../http/route.ts'
-import { readBody } from '../http/validate.ts'
-import { overviewOf, pageOf, params } from './backups.ts'
+import { params } from './backups.ts'
 
 const filled = (fields: Record<string, unknown>): Record<string, unknown> =>
   Object.fromEntries(
@@ -33,7 +27,10 @@ const repeated = () =>
     .optional()
     .meta({ description: 'Repeated in a form' })
 
-const tickedIn = ({ vmid, skipCheck }: Record<string, unknown>): RefusedBackupForm['ticked'] => ({
+const tickedIn = ({
+  vmid,
+  skipCheck,
+}: Record<string, unknown>): Record<'vmid' | 'skipCheck', string[]> => ({
   vmid: [vmid].flat().filter((one) => typeof one === 'string'),
   skipCheck: [skipCheck].flat().filter((one) => typeof one === 'string'),
 })
@@ -76,7 +73,6 @@ const acting = {
   scope: 'operate',
   response: actionDone,
   outcomes: actionOutcomes,
-  againAtStop: true,
 } as const
 
 const onGuest = (action: BackupAction): Route => {
@@ -86,12 +82,6 @@ const onGuest = (action: BackupAction): Route => {
       ...acting,
       ...{ path: paths.backupAction(':vmid', action), summary, params },
       body: () => z.strictObject(fields()),
-      async again({ c, params: { vmid }, error, typed }, app) {
-        const ticked = tickedIn(await readBody(c))
-        const refused = { form: action, fault: faultText(error), typed, ticked }
-        const page = guestBackupsPage({ ...(await pageOf(c, app, vmid)), refused })
-        return sendPage(c, app, { ...page, status: statusOf[error.kind] })
-      },
     },
     async ({ c, caller, params: { vmid }, body }, { tools }) => {
       const skip =
@@ -132,17 +122,6 @@ export const schedule = route(
         skipCheck: repeated(),
         cluster: maybe(30),
       }),
-    async again({ c, error, typed }, app) {
-      const ticked = tickedIn(await readBody(c))
-      const refused = {
-        form: `schedule-${typed.cluster ?? ''}`,
-        fault: faultText(error),
-        typed,
-        ticked,
-      }
-      const page = backupsPage({ ...(await overviewOf(c, app)), refused })
-      return sendPage(c, app, { ...page, status: statusOf[error.kind] })
-    },
   },
   async ({ c, caller, body }, { tools }) => {
     const { everyDays, hour, storage, cluster } = body

@@ -1,31 +1,27 @@
 /** `/settings/https`: shows the certificate, and starts over with a new authority. */
 
 import * as z from 'zod'
-import { errorText } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { extrasPage } from '../../views/account/extras.ts'
 import { joinParts } from '../../views/account/parts.ts'
 import { type HttpsPage, httpsPage, httpsText } from '../../views/certificates/https-settings.ts'
 import { hostsPart } from '../account/hosts.ts'
-import { readDone } from '../account/parts.ts'
 import { secretsPart } from '../account/secrets.ts'
 import type { AppContext } from '../context.ts'
 import { type RouteAuditAction, record } from '../http/audit-log.ts'
-import { statusOf } from '../http/errors.ts'
 import { noFields } from '../http/fields.ts'
-import { type Ctx, sendPage } from '../http/respond.ts'
-import { type Done, type FormMistake, pageTypes, route } from '../http/route.ts'
+import type { Ctx } from '../http/respond.ts'
+import { type Done, pageTypes, route } from '../http/route.ts'
 
 const doneMessages: Record<string, string> = {
   authority: 'There is a new authority. Install it on each device.',
   renew: 'The certificate was checked again.',
 }
 
-const modelOf = (c: Ctx, app: AppContext, more: Partial<HttpsPage> = {}): HttpsPage => ({
+const modelOf = (c: Ctx, app: AppContext): HttpsPage => ({
   ...app.certificates.state(),
   timeZone: app.config.timeZone,
   trustUrl: `http://${c.get('client').host}${paths.trust()}`,
-  ...more,
 })
 
 const state = () =>
@@ -54,21 +50,19 @@ export const showHttps = route(
     scope: 'admin',
     duringSetup: true,
     summary: 'Whether https is on, and the state of the certificate.',
-    query: () =>
-      z.object({ done: z.string().optional().meta({ description: 'What was just changed.' }) }),
     response: state,
     types: pageTypes,
   },
   ({ c, send }, app) => {
     // Visitors may have used up their share of the names.
     void app.certificates.reachedAs(c.get('client').host, 'person')
-    const model = modelOf(c, app, { done: readDone(c, doneMessages) })
+    const model = modelOf(c, app)
     return send({
       html: () =>
         joinParts([
           httpsPage(model),
           hostsPart(c, app),
-          ...(app.config.mode === 'setup' ? [] : [secretsPart(c, app), extrasPage()]),
+          ...(app.config.mode === 'setup' ? [] : [secretsPart(app), extrasPage()]),
         ]),
       text: () => httpsText(model),
       json: () => asJson(model),
@@ -86,10 +80,6 @@ const change = (what: Parameters<typeof paths.httpsAction>[0]) =>
     duringSetup: true,
     response: state,
     outcomes: { 409: 'Jarvis uses another certificate.' },
-    again({ c, error }: FormMistake, app: AppContext) {
-      const page = httpsPage(modelOf(c, app, { fault: errorText(error) }))
-      return sendPage(c, app, { ...page, status: statusOf[error.kind] as 409 | 422 })
-    },
   }) as const
 
 const answer = (
@@ -99,7 +89,7 @@ const answer = (
   action: RouteAuditAction,
 ): [string, Done<ReturnType<typeof asJson>>] => {
   record(c, app, action, 'done')
-  return [`${paths.https()}?done=${done}`, { json: () => asJson(modelOf(c, app)) }]
+  return [paths.https(), { says: doneMessages[done], json: () => asJson(modelOf(c, app)) }]
 }
 
 export const replaceAuthority = route(

@@ -18,11 +18,10 @@ import { type ChatPage, chatJson, chatPage, chatText } from '../../views/chat/li
 import { inertMarkdown } from '../../views/components/markdown.ts'
 import type { AppContext } from '../context.ts'
 import { record } from '../http/audit-log.ts'
-import { statusOf } from '../http/errors.ts'
 import { maybeWhole, noFields, text } from '../http/fields.ts'
 import { callerIn, idFrom } from '../http/request.ts'
-import { type Ctx, formOf, type JsonOf, sendFile, sendPage } from '../http/respond.ts'
-import { type Done, type FormMistake, pageTypes, route } from '../http/route.ts'
+import { type Ctx, formOf, type JsonOf, sendFile } from '../http/respond.ts'
+import { type Done, pageTypes, route } from '../http/route.ts'
 import { taintOfConversation } from '../safety/taint-token.ts'
 import { withVoice } from '../voice/with-voice.ts'
 import { emptyConversation } from './latest.ts'
@@ -31,8 +30,6 @@ import { turnView } from './turn-view.ts'
 
 /** Turns on one page of a conversation. Older turns are on the previous pages. */
 const MOST = 30
-
-type Fault = { text: string; mistake: string }
 
 const id = { id: 'The number of the conversation.' }
 const notFound = { 404: 'You have no conversation with this number.' }
@@ -60,7 +57,7 @@ export const list = route(
   },
 )
 
-const chatPageOf = (c: Ctx, app: AppContext, fault?: Fault): ChatPage => {
+const chatPageOf = (c: Ctx, app: AppContext): ChatPage => {
   const q = c.req.query('q')?.trim().slice(0, 200) || undefined
   return {
     now: app.clock.now(),
@@ -68,7 +65,6 @@ const chatPageOf = (c: Ctx, app: AppContext, fault?: Fault): ChatPage => {
     q,
     conversations: app.chat.list(callerIn(c), q),
     empty: emptyConversation(undefined, isAlone(app)),
-    fault,
   }
 }
 
@@ -99,7 +95,6 @@ export const show = route(
     query: () =>
       z.object({
         before: before(),
-        done: z.string().optional().meta({ description: '`summary` after one was sent.' }),
       }),
     response: schemas.conversation,
     types: pageTypes,
@@ -120,13 +115,11 @@ const before = () =>
     description: 'Only turns below this number.',
   })
 
-type Shown = { before?: number | undefined; done?: string | undefined; fault?: Fault }
-
 const conversationPageOf = (
   c: Ctx,
   app: AppContext,
   id: number,
-  { before, done, fault }: Shown = {},
+  { before }: { before?: number | undefined } = {},
 ): ConversationPage => {
   const { conversation, turns } = app.chat.read(id, callerIn(c))
   const upTo = before === undefined ? turns : turns.filter((t) => t.id < before)
@@ -141,8 +134,6 @@ const conversationPageOf = (
     tokens: sum && sum.in + sum.out + sum.cacheRead + sum.cacheWrite,
     usd: sum && (sum.unpriced > 0 ? null : sum.usd),
     empty: emptyConversation(undefined, isAlone(app)),
-    fault,
-    isSummarised: done === 'summary',
   }
 }
 
@@ -196,8 +187,6 @@ export const ask = route(
         }),
       }),
     ...asking,
-    again: ({ c, error, typed }, app) =>
-      again(c, app, error, (fault) => chatPage(chatPageOf(c, app, fault)), typed),
   },
   ({ c, body, done }, app) => begin(c, app, done, body),
 )
@@ -211,10 +200,6 @@ export const askInConversation = route(
     params: id,
     body: () => z.strictObject({ text: question(), input: input() }),
     ...asking,
-    again: ({ c, error, typed, params }, app) => {
-      const page = (fault: Fault) => conversationPageOf(c, app, idFrom(params.id), { fault })
-      return again(c, app, error, (fault) => conversationPage(page(fault)), typed)
-    },
   },
   ({ c, params, body, done }, app) =>
     begin(c, app, done, { ...body, conversation: idFrom(params.id) }),
@@ -230,20 +215,6 @@ const begin = (c: Ctx, app: AppContext, done: Finish, { text, input, conversatio
   const isSpoken = input === 'spoken'
   const turn = app.chat.ask({ conversation, text, isSpoken, caller: callerIn(c), origin: 'web' })
   return done(...asked(turn, 201))
-}
-
-/** Shows the page again with the typed text. */
-const again = (
-  c: Ctx,
-  app: AppContext,
-  error: FormMistake['error'],
-  page: (fault: Fault) => ReturnType<typeof chatPage>,
-  { text = '', input }: FormMistake['typed'],
-) => {
-  if (error.kind === 'not-found') throw error
-  const fault = { text, mistake: error.message }
-  const shown = withVoice(app, page(fault), { isDraftSpoken: input === 'spoken' })
-  return sendPage(c, app, { ...shown, status: statusOf[error.kind] as 422 })
 }
 
 const asked = (

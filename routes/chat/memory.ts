@@ -6,7 +6,6 @@ import * as z from 'zod'
 import { MAX_TEXT, mayBeInvented } from '../../lib/assistant/memory/entry.ts'
 import type { Memory } from '../../lib/assistant/memory/memory.ts'
 import { tierNames, tiers, UNDO_MS } from '../../lib/assistant/memory/tiers.ts'
-import type { AppError } from '../../lib/base/errors.ts'
 import { encode } from '../../lib/base/output/encode.ts'
 import { paths } from '../../lib/base/urls.ts'
 import {
@@ -16,7 +15,6 @@ import {
   rememberable,
 } from '../../lib/tools/memory/entries.ts'
 import { type MemoryPage, memoryPage, type Shelf } from '../../views/chat/memory.ts'
-import type { MemoryFormErrors } from '../../views/chat/memory-edit.ts'
 import {
   type MemoryEntryPage,
   memoryEntryPage,
@@ -25,11 +23,10 @@ import {
 import { entriesOf, memoryText } from '../../views/chat/memory-text.ts'
 import type { AppContext } from '../context.ts'
 import { type RouteAuditAction, record } from '../http/audit-log.ts'
-import { statusOf } from '../http/errors.ts'
 import { maybe, maybeWhole, noFields, text } from '../http/fields.ts'
 import { idFrom, isPerson, personIn } from '../http/request.ts'
-import { type Ctx, type JsonOf, sendFile, sendJson, sendPage, sendText } from '../http/respond.ts'
-import { type Done, type FormMistake, pageTypes, route } from '../http/route.ts'
+import { type Ctx, type JsonOf, sendFile, sendJson, sendText } from '../http/respond.ts'
+import { type Done, pageTypes, route } from '../http/route.ts'
 import * as schemas from './schemas.ts'
 
 /** Most entries per tier on the overview, per page of one tier, and per search. */
@@ -112,8 +109,8 @@ const inline = (c: Ctx, as: string) =>
   c.header('Content-Disposition', `inline; filename="memory.${as}"`)
 
 /** The memory page, limited to the number of entries that it shows. */
-const pageOf = (c: Ctx, app: AppContext, search: Search, fault?: MemoryFormErrors): MemoryPage => {
-  const page = wholeOf(c, app, search, fault)
+const pageOf = (c: Ctx, app: AppContext, search: Search): MemoryPage => {
+  const page = wholeOf(c, app, search)
   const { tier, before = Number.POSITIVE_INFINITY } = page.request
   const shelves = page.shelves.map((shelf) => {
     const entries = shelf.entries.filter((e) => e.id < before)
@@ -122,7 +119,7 @@ const pageOf = (c: Ctx, app: AppContext, search: Search, fault?: MemoryFormError
   return { ...page, shelves }
 }
 
-const wholeOf = (c: Ctx, app: AppContext, search: Search, fault?: MemoryFormErrors): MemoryPage => {
+const wholeOf = (c: Ctx, app: AppContext, search: Search): MemoryPage => {
   const { memory } = app
   const { q, tier, before } = search
   const request = { q: q?.trim() ? q : undefined, tier, before }
@@ -147,8 +144,7 @@ const wholeOf = (c: Ctx, app: AppContext, search: Search, fault?: MemoryFormErro
       MemoryTier,
       string
     >,
-    may: isPerson(c),
-    fault,
+    may: mayChange(c),
   }
 }
 
@@ -177,12 +173,7 @@ export const show = route(
   },
 )
 
-const entryPageOf = (
-  c: Ctx,
-  app: AppContext,
-  id: number,
-  fault?: MemoryFormErrors,
-): MemoryEntryPage => {
+const entryPageOf = (c: Ctx, app: AppContext, id: number): MemoryEntryPage => {
   const { memory } = app
   const entry = memory.find(id)
   return {
@@ -193,10 +184,11 @@ const entryPageOf = (
     before: memory.replacedBy(entry.id),
     hasSubject: !entry.tainted && (rememberable as readonly string[]).includes(entry.tier),
     mayBeInvented: mayBeInvented(entry),
-    may: isPerson(c),
-    fault,
+    may: mayChange(c),
   }
 }
+
+const mayChange = (c: Ctx): boolean => isPerson(c) && c.get('caller')?.scope === 'admin'
 
 const person = 'Only a logged-in user can change the memory, not a token.'
 
@@ -223,10 +215,6 @@ export const add = route(
     response: schemas.entry,
     status: 201,
     outcomes: { 409: 'The memory for this tier is full.' },
-    again: ({ c, error, typed }, app) => {
-      const page = memoryPage(pageOf(c, app, {}, faultOf(error, typed)))
-      return sendPage(c, app, { ...page, status: statusOf[error.kind] as 422 })
-    },
   },
   ({ c, body: { tier, text = '', about, key }, done }, app) => {
     const who = personIn(c)
@@ -263,11 +251,6 @@ export const edit = route(
       }),
     response: schemas.entry,
     outcomes: { ...notFound, 409: 'This subject has such an entry already.' },
-    again: ({ c, error, typed, params }, app) => {
-      const fault = faultOf(error, typed)
-      const page = memoryEntryPage(entryPageOf(c, app, idFrom(params.id), fault))
-      return sendPage(c, app, { ...page, status: statusOf[error.kind] as 422 })
-    },
   },
   ({ c, params, body: { text, about, key }, done }, app) => {
     const { memory } = app
@@ -355,15 +338,6 @@ const savedEntry = (
   entry.forgotten ? paths.memory() : `${paths.memory()}#memory-${entry.id}`,
   { json: () => encode(schemas.entry, fieldsOf(entry)), status },
 ]
-
-const faultOf = (
-  { message, details = {} }: AppError,
-  typed: FormMistake['typed'],
-): MemoryFormErrors => ({
-  message,
-  details,
-  typed,
-})
 
 const fieldsOf = (entry: MemoryEntry) => ({
   ...entry,

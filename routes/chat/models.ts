@@ -3,7 +3,7 @@
 import * as z from 'zod'
 import { readFileConsent } from '../../lib/assistant/llm/file-consent.ts'
 import { type ConfigChanges, editConfigFile } from '../../lib/base/config/edit-file.ts'
-import { AppError, errorText } from '../../lib/base/errors.ts'
+import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { withStoredKeys } from '../../lib/safety/secrets/model-keys.ts'
 import type { Secrets } from '../../lib/safety/secrets/secrets.ts'
@@ -12,18 +12,12 @@ import { demandPassword } from '../account/demand-password.ts'
 import { done as doneSchema } from '../account/schemas.ts'
 import type { AppContext } from '../context.ts'
 import { record } from '../http/audit-log.ts'
-import { statusOf } from '../http/errors.ts'
 import { noFields } from '../http/fields.ts'
-import { sendPage } from '../http/respond.ts'
-import { type FormMistake, pageTypes, route } from '../http/route.ts'
+import { pageTypes, route } from '../http/route.ts'
 import { saveFileConsent } from '../safety/file-consent.ts'
 import { readPermissions } from '../safety/model-permissions.ts'
 import { connectionOf, modelForm, presets } from './model-form.ts'
 
-const doneMessages = new Map([
-  ['connected', 'The model is connected.'],
-  ['disconnected', 'The model is disconnected.'],
-])
 const changing = {
   method: 'post',
   scope: 'admin',
@@ -46,15 +40,6 @@ const pageOf = (app: AppContext, account: string, preset: string | undefined): M
   }
 }
 
-const again = ({ c, error, typed }: FormMistake, app: AppContext) => {
-  const page = {
-    ...pageOf(app, c.get('caller')!.name, typed.preset),
-    typed,
-    fault: errorText(error),
-  }
-  return sendPage(c, app, { ...modelsPage(page), status: statusOf[error.kind] as 422 })
-}
-
 export const show = route(
   {
     method: 'get',
@@ -64,7 +49,6 @@ export const show = route(
     query: () =>
       z.object({
         preset: z.string().optional().meta({ description: 'The provider whose form is shown.' }),
-        done: z.string().optional().meta({ description: 'What was just changed.' }),
       }),
     response: () =>
       z.object({ models: z.array(z.object({ provider: z.string(), model: z.string() })) }),
@@ -74,7 +58,7 @@ export const show = route(
     await app.llm.checkLocal()
     const page = pageOf(app, caller.name, query.preset)
     return send({
-      html: () => modelsPage({ ...page, done: doneMessages.get(query.done ?? '') }),
+      html: () => modelsPage(page),
       text: () => modelsText(page),
       json: () => ({ models: page.connected.map(({ provider, model }) => ({ provider, model })) }),
     })
@@ -90,7 +74,7 @@ const readForm = (app: AppContext, form: Parameters<typeof connectionOf>[0]) => 
   const connection = connectionOf(form, llm.settings())
   const key = form.key?.trim() || undefined
   if (!key && !connection.settings().local && !secrets.has(connection.secret))
-    throw new AppError('invalid', 'Enter the API key.')
+    throw new AppError('invalid', 'Enter the API key.', { details: { field: 'key' } })
   const { local } = connection.settings()
   return { ...connection, key, isNewAddress: local && local.url !== llm.settings().local?.url }
 }
@@ -103,7 +87,6 @@ export const test = route(
     body: modelForm,
     response: () =>
       z.object({ findings: z.array(z.object({ isGood: z.boolean(), text: z.string() })) }),
-    again,
   },
   async ({ c, caller, body, send }, app) => {
     const { llm, secrets } = app
@@ -141,7 +124,6 @@ export const connect = route(
     body: modelForm,
     response: doneSchema,
     outcomes: { 409: 'The configuration file cannot be changed.' },
-    again,
   },
   async ({ c, caller, body, done }, app) => {
     const { llm, secrets } = app
@@ -165,7 +147,10 @@ export const connect = route(
         logs: Boolean(body.logs),
         files: Boolean(body.files),
       })
-    return done(`${paths.modelSettings()}?preset=${body.preset}&done=connected`, isDone)
+    return done(`${paths.modelSettings()}?preset=${body.preset}`, {
+      ...isDone,
+      says: 'The model is connected.',
+    })
   },
 )
 
@@ -185,6 +170,6 @@ export const disconnect = route(
     save(app, { [`llm.${kind}`]: undefined })
     app.llm.connect({ [kind]: undefined })
     record(c, app, 'model.disconnect', 'done', { kind })
-    return done(`${paths.modelSettings()}?done=disconnected`, isDone)
+    return done(paths.modelSettings(), { ...isDone, says: 'The model is disconnected.' })
   },
 )

@@ -3,7 +3,7 @@
 import { isIPv4 } from 'node:net'
 import * as z from 'zod'
 import { minutes } from '../../lib/base/clock.ts'
-import { AppError, errorText } from '../../lib/base/errors.ts'
+import { AppError } from '../../lib/base/errors.ts'
 import { limits } from '../../lib/base/limits.ts'
 import { percentDecoded } from '../../lib/base/mask/forms.ts'
 import { parseRef } from '../../lib/base/sites.ts'
@@ -14,18 +14,16 @@ import { readMonitors } from '../../lib/cluster/checks/kuma/read.ts'
 import { isMovable, moveCheck } from '../../lib/cluster/checks/move.ts'
 import type { CheckProposal } from '../../lib/cluster/checks/proposals.ts'
 import { definitionFor, improveCheck } from '../../lib/cluster/checks/try-proposal.ts'
-import { checkPage } from '../../views/checks/check.ts'
 import { newCheckPage } from '../../views/checks/form.ts'
 import type { AppContext } from '../context.ts'
 import { record } from '../http/audit-log.ts'
-import { statusOf } from '../http/errors.ts'
 import { maybe, next, noFields } from '../http/fields.ts'
 import { backTo, callerIn } from '../http/request.ts'
 import { type Ctx, formOf, sendJson, sendPage } from '../http/respond.ts'
 import { route } from '../http/route.ts'
 import { auditDetailsOf } from './audit-details.ts'
-import { MOST_PROPOSALS, pageOf, params, proposalsOf } from './checks.ts'
-import { addressOf, checkFields, definitionIn, faultsOf, formFor, withGuest } from './form.ts'
+import { MOST_PROPOSALS, params, proposalsOf } from './checks.ts'
+import { addressOf, checkFields, definitionIn, formFor, toFormError, withGuest } from './form.ts'
 import { briefly } from './patience.ts'
 import * as schemas from './schemas.ts'
 
@@ -56,6 +54,11 @@ const addAll = (c: Ctx, app: AppContext, checks: readonly NewCheck[]): string[] 
 const tryOut = ({ checks, clock }: AppContext, names: readonly string[]) =>
   briefly(clock, names.map(checks.runNow))
 
+const readDefinition = (c: Ctx, app: AppContext, body: Parameters<typeof definitionIn>[1]) =>
+  definitionIn(app, body).catch((thrown) => {
+    throw thrown instanceof AppError && formOf(c) === 'html' ? toFormError(thrown, body) : thrown
+  })
+
 export const showForm = route(
   {
     method: 'get',
@@ -75,14 +78,9 @@ export const add = route(
     summary: 'Adds a check.',
     body: checkFields,
     outcomes: { 409: 'The name is taken.' },
-    again: ({ c, error, typed }, app) =>
-      sendPage(c, app, {
-        ...newCheckPage({ ...formFor(app), values: typed, ...faultsOf(error, typed.type) }),
-        status: statusOf[error.kind],
-      }),
   },
   async ({ c, body, done }, app) => {
-    const definition = await definitionIn(app, body)
+    const definition = await readDefinition(c, app, body)
     const names = addAll(c, app, [{ definition }])
     await tryOut(app, names)
     return done(paths.check(definition.name), { json: () => ({ names }) })
@@ -97,19 +95,16 @@ export const save = route(
     summary: 'Changes a check that was added on the page.',
     body: checkFields,
     outcomes: { 409: 'The name is taken, or the check is defined in a file.' },
-    again: ({ c, params: { name }, error, typed }, app) => {
-      const page = pageOf(c, app, name)
-      if (page.check.origin !== 'added') throw error
-      const form = { ...formFor(app, page.check), values: typed, ...faultsOf(error, typed.type) }
-      return sendPage(c, app, { ...checkPage({ ...page, form }), status: statusOf[error.kind] })
-    },
   },
   async ({ c, params: { name }, body, done }, app) => {
-    const definition = await definitionIn(app, body)
+    const definition = await readDefinition(c, app, body)
     app.checks.change(name, definition)
     audit(c, app, 'change', definition.name)
     await tryOut(app, [definition.name])
-    return done(paths.check(definition.name), { json: () => ({ names: [definition.name] }) })
+    return done(paths.check(definition.name), {
+      json: () => ({ names: [definition.name] }),
+      says: 'The check is saved.',
+    })
   },
 )
 
@@ -197,7 +192,10 @@ export const remove = route(
   ({ c, params: { name }, done }, app) => {
     if (app.checks.find(name).check.origin === 'added') audit(c, app, 'remove', name)
     app.checks.remove(name)
-    return done(paths.services(), { json: () => ({ names: [name] }) })
+    return done(paths.services(), {
+      json: () => ({ names: [name] }),
+      says: 'The check is deleted.',
+    })
   },
 )
 
@@ -257,11 +255,6 @@ export const importKuma = route(
     limits: { body: limits.monitors, ms: minutes(2) },
     summary: 'Adds the monitors of Uptime Kuma, from its database or backup (multipart/form-data).',
     body: () => z.strictObject({ file: z.file({ error: 'expected a file' }) }),
-    again: ({ c, error }, app) =>
-      sendPage(c, app, {
-        ...newCheckPage({ ...formFor(app), importFault: errorText(error) }),
-        status: statusOf[error.kind],
-      }),
   },
   async ({ c, body }, app) => {
     const monitors = await readMonitors(Buffer.from(await body.file.arrayBuffer()))

@@ -8,7 +8,7 @@ import {
   checkTypes,
   placeOf,
 } from '../../lib/base/config/checks.ts'
-import { AppError, errorText } from '../../lib/base/errors.ts'
+import { AppError } from '../../lib/base/errors.ts'
 import { parseJson } from '../../lib/base/input/json.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef, parseRef } from '../../lib/base/sites.ts'
@@ -105,14 +105,19 @@ export const definitionIn = async (app: AppContext, fields: Fields): Promise<Che
 }
 
 const invalid = (field: string, what: string): AppError =>
-  new AppError('invalid', `${field}: ${what}.`, { details: { [field]: what } })
+  new AppError('invalid', `${field}: ${what}.`, {
+    details: { [field]: what },
+    code: 'wrong-fields',
+  })
 
-/** Mistakes by the field of the form; any other error as a whole. */
-export const faultsOf = (error: AppError, type?: string): Pick<CheckForm, 'fault' | 'mistakes'> => {
+/** Names the mistakes in a definition by the fields of its form. */
+export const toFormError = (error: AppError, { type, guest }: Fields): AppError => {
   const mistakes = Object.entries(error.kind === 'invalid' ? (error.details ?? {}) : {}).flatMap(
     ([path, what]) => {
       const key = path.split('.')[0]
       if (key === 'everySeconds' && type === 'push') return [['period', String(what)]]
+      if (key === 'guest' && !guest)
+        return [[key, 'choose the guest or node of this unit or container']]
       const name = checkTypes.some((type) => type === key)
         ? 'target'
         : SETTINGS.find((one) => one === key)
@@ -120,8 +125,11 @@ export const faultsOf = (error: AppError, type?: string): Pick<CheckForm, 'fault
     },
   )
   return mistakes.length > 0
-    ? { mistakes: Object.fromEntries(mistakes) }
-    : { fault: errorText(error) }
+    ? new AppError('invalid', error.message, {
+        details: Object.fromEntries(mistakes),
+        code: 'wrong-fields',
+      })
+    : error
 }
 
 export const addressOf = (

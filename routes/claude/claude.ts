@@ -2,7 +2,6 @@
 
 import * as z from 'zod'
 import { days } from '../../lib/base/clock.ts'
-import { errorText } from '../../lib/base/errors.ts'
 import { limits } from '../../lib/base/limits.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { covers } from '../../lib/safety/accounts/auth.ts'
@@ -12,7 +11,7 @@ import * as actionSchemas from '../cluster/schemas.ts'
 import type { AppContext } from '../context.ts'
 import { amount, maybe, maybeWhole, noFields, text } from '../http/fields.ts'
 import { idFrom } from '../http/request.ts'
-import { type Ctx, sendPage } from '../http/respond.ts'
+import type { Ctx } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import * as schemas from './schemas.ts'
 import { visibleQuestions, visibleRun } from './visible.ts'
@@ -104,8 +103,6 @@ export const dispatch = route(
       }),
     response: actionSchemas.actionDone,
     outcomes: actionOutcomes,
-    again: ({ c, error, typed }, app) =>
-      sendPage(c, app, runsPage({ ...listOf(c, app), typed, mistake: errorText(error) })),
   },
   async ({ c, caller, body }, app) => {
     const { model, mode, ownCopy, ...rest } = body

@@ -1,6 +1,6 @@
 /** Logs an environment in with a subscription of Anthropic. */
 import * as z from 'zod'
-import { AppError, errorText, toAppError } from '../../lib/base/errors.ts'
+import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import {
   type ClaudeLoginPage,
@@ -75,12 +75,6 @@ export const change = route(
       }),
     response: schemas.login,
     outcomes: { 404: 'There is no such environment.', 502: 'Claude Code refused it.' },
-    again: async ({ c, error, typed }, app) => {
-      const page = await pageOf(app, typed.environment ?? '').catch((thrown) => {
-        throw toAppError(thrown).kind === 'not-found' ? error : thrown
-      })
-      return sendPage(c, app, loginPage({ ...page, mistake: errorText(error) }))
-    },
   },
   async ({ caller, body, done }, app) => {
     const { environment, step, code = '' } = body

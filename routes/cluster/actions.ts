@@ -13,12 +13,10 @@ import type { Tool } from '../../lib/tools/define-tool.ts'
 import { scopeFor, toolsFor } from '../../lib/tools/registry.ts'
 import { type DryRun, type ExecutorResult, MAX_WAIT_MS } from '../../lib/tools/types.ts'
 import { iso } from '../../views/components/panel-frame.ts'
-import { toast } from '../../views/components/toast.ts'
 import type { Html } from '../../views/layout.ts'
 import { guestRow } from '../../views/panels/guest-table.ts'
 import { guests } from '../../views/panels/guests.ts'
 import type { AppContext } from '../context.ts'
-import { statusOf } from '../http/errors.ts'
 import { maybe, next, onlyNext } from '../http/fields.ts'
 import { nodeIn } from '../http/find-or-404.ts'
 import { backTo, callerIn, idFrom } from '../http/request.ts'
@@ -292,7 +290,11 @@ export const asFailure = ({ error, id, text, site }: ExecutorResult): AppError =
     ...(id !== undefined && { action: String(id) }),
     ...(site && { site }),
   }
-  return new AppError(p.kind, p.message, { ...(p.next && { next: p.next }), details, code: p.code })
+  return new AppError(p.kind, p.message, {
+    ...(p.next && { next: p.next }),
+    details,
+    code: p.code,
+  })
 }
 
 /** Redirects a form back to its page; htmx gets the row, or the error. */
@@ -305,13 +307,11 @@ const asPage = (
   const asked = c.req.header('hx-request') !== undefined
   if (result.approval) return toCard(c, result.approval.id, asked)
   if (result.id !== undefined && isInPlace(c)) return c.redirect(paths.action(result.id), 303)
-  if (!asked && result.error) throw asFailure(result)
-  if (!asked) return c.redirect(backTo(c, next), 303)
-  if (!result.error) return sendHtml(c, row())
-  c.header('HX-Retarget', '#toasts')
-  c.header('HX-Reswap', 'beforeend')
-  const { text: first, error } = result
-  return sendHtml(c, toast({ state: 'failed', first, rest: error.next }), statusOf[error.kind])
+  if (result.error) throw asFailure(result)
+  if (asked) return sendHtml(c, row())
+  // The page of a job tells that it runs.
+  c.set('notice', result.data?.job ? undefined : result.text)
+  return c.redirect(backTo(c, next), 303)
 }
 
 /**

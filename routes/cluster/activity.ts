@@ -135,7 +135,13 @@ const show = route(
       name,
       [value],
     ])
-    const wanted = { ...wantedEvents(Object.fromEntries(given)), openOnly: caller.scope === 'view' }
+    const wanted = {
+      ...wantedEvents(Object.fromEntries(given), {
+        now: app.clock.now(),
+        timeZone: app.config.timeZone,
+      }),
+      openOnly: caller.scope === 'view',
+    }
     const events = readHistory(app, { ...wanted, newsOnly: true, limit: PAGE_EVENTS })
     const history = { events, next: events[PAGE_EVENTS - 1]?.id }
     const page: ActivityPage = {

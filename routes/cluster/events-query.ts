@@ -4,6 +4,7 @@ import * as z from 'zod'
 import { AppError } from '../../lib/base/errors.ts'
 import type { EventQuery } from '../../lib/base/events/events.ts'
 import type { EventKind, Severity } from '../../lib/base/events/types.ts'
+import { A_MOMENT, type Present, parseMoment } from '../../lib/base/input/moment.ts'
 import { edits } from '../../lib/base/suggest.ts'
 import { shown } from '../../views/components/safe-text.ts'
 import { eventKinds } from '../../views/panels/event-sentences.ts'
@@ -31,7 +32,7 @@ export const eventFilters = () =>
   })
 
 /** Throws `invalid` with every mistake by parameter. */
-export const wantedEvents = (query: Record<string, string[]>): EventQuery => {
+export const wantedEvents = (query: Record<string, string[]>, present: Present): EventQuery => {
   const mistakes: Record<string, string> = {}
   const one = <T>(name: string, read: (text: string) => T | undefined, expected: string) => {
     const given = query[name]
@@ -42,7 +43,7 @@ export const wantedEvents = (query: Record<string, string[]>): EventQuery => {
     return value
   }
   const wanted = {
-    since: one('since', momentIn, 'a moment like 2026-11-20T14:00:00Z'),
+    since: one('since', (text) => parseMoment(text, present), A_MOMENT),
     before: one('before', whole(1, Number.MAX_SAFE_INTEGER), 'the id of an event'),
     severity: one('severity', (t) => severities.find((s) => s === t), severities.join(', ')),
     subject: one('subject', (t) => (t && t.length <= 300 ? t : undefined), 'one like guest/303'),
@@ -50,13 +51,11 @@ export const wantedEvents = (query: Record<string, string[]>): EventQuery => {
     kinds: kindsIn(query.kind, mistakes),
   }
   if (Object.keys(mistakes).length > 0)
-    throw new AppError('invalid', 'Some parameters are invalid.', { details: mistakes })
+    throw new AppError('invalid', 'Some parameters are invalid.', {
+      details: mistakes,
+      code: 'wrong-fields',
+    })
   return { ...wanted, limit: wanted.limit ?? DEFAULT_EVENTS }
-}
-
-export const momentIn = (text: string) => {
-  const at = /^\d{4}-\d\d-\d\d([T ]\d\d:\d\d|$)/.test(text) ? Date.parse(text) : Number.NaN
-  return Number.isFinite(at) ? at : undefined
 }
 
 export const whole = (least: number, most: number) => (text: string) => {

@@ -49,7 +49,7 @@ export const eventsOf = (
   caller: Caller,
   query: Record<string, string[]> = {},
 ): EventsPage => {
-  const wanted = wantedEvents(query)
+  const wanted = wantedEvents(query, { now: app.clock.now(), timeZone: app.config.timeZone })
   const events = app.events.query({ ...wanted, openOnly: caller.scope === 'view' })
   return {
     now: app.clock.now(),

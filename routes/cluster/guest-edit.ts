@@ -1,20 +1,17 @@
 /** `POST /guests/:vmid/edit`: the form for cores, memory, disk size, tags and start at boot. */
 import * as z from 'zod'
-import { AppError, errorText } from '../../lib/base/errors.ts'
+import { AppError } from '../../lib/base/errors.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { GuestConfig } from '../../lib/cluster/proxmox/guest-decode.ts'
 import { growableDisks, MiB, memoryIn } from '../../lib/cluster/proxmox/guest-sizes.ts'
 import type { GuestState } from '../../lib/cluster/state/types.ts'
 import { TAG } from '../../lib/tools/guests/configure.ts'
-import { editPage, type GuestEdit } from '../../views/cluster/guest-edit.ts'
-import { statusOf } from '../http/errors.ts'
+import type { GuestEdit } from '../../views/cluster/guest-edit.ts'
 import { maybe, maybeWhole, maybeWholeIn } from '../http/fields.ts'
 import { guestIn } from '../http/find-or-404.ts'
-import { sendPage } from '../http/respond.ts'
 import { route } from '../http/route.ts'
 import { actionOutcomes, answerAction, guestArgs, patienceFor } from './actions.ts'
-import { createReader } from './live-reads.ts'
 import { actionDone } from './schemas.ts'
 
 /** The form with the present values. */
@@ -59,7 +56,10 @@ const editedIn = ({ opened, ...now }: z.output<ReturnType<typeof body>>) => {
   const isEdited = (name: string, value: unknown, text = String(value ?? '')) =>
     was ? was.get(name) !== text : value !== undefined
   if (was && now.memory === undefined)
-    throw new AppError('invalid', 'memory: missing.', { details: { memory: 'missing' } })
+    throw new AppError('invalid', 'memory: missing.', {
+      details: { memory: 'missing' },
+      code: 'wrong-fields',
+    })
   const [tags, onboot] = [tagsIn(now.tags), now.onboot === 'on']
   return {
     ...(isEdited('cores', now.cores) && { cores: now.cores ?? null }),
@@ -81,22 +81,6 @@ export const editGuest = route(
     body,
     response: actionDone,
     outcomes: actionOutcomes,
-    againAtStop: true,
-    async again({ c, params, error, typed }, app) {
-      const guest = guestIn(app.cluster.snapshot(), params.vmid)
-      const { value: config } = await createReader(app)((o) => app.proxmox.guests.config(guest, o))
-      const edit: GuestEdit = {
-        vmid: guestRef(guest),
-        isContainer: guest.kind === 'lxc',
-        disks: config ? growableDisks(config) : [],
-        values: { ...typed, digest: config?.digest ?? typed.digest },
-        errors: error.details,
-      }
-      // The advice to check the state of the guest does not fit a refused value.
-      const fault = error.details?.rule === 'state' ? error.message : errorText(error)
-      const page = editPage(edit, fault, app.clock.now())
-      return sendPage(c, app, { ...page, status: statusOf[error.kind] })
-    },
   },
   async ({ c, caller, params, body }, { cluster, tools }) => {
     const vmid = guestRef(guestIn(cluster.snapshot(), params.vmid))

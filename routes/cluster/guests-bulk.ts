@@ -30,8 +30,8 @@ const asked = () =>
     verb: z.enum(together),
     vmid: z
       .preprocess(
-        (one) => (Array.isArray(one) ? one : [one]),
-        z.array(guestField()).min(1).max(MOST_TOGETHER),
+        (one) => [one ?? []].flat(),
+        z.array(guestField()).min(1, 'select at least one guest').max(MOST_TOGETHER),
       )
       .meta({ description: `Repeated in a form; ${MOST_TOGETHER} at most` }),
   })

@@ -14,6 +14,7 @@ import type { Approval } from '../../lib/safety/approvals.ts'
 import { isOpenQuestion } from '../../lib/safety/questions.ts'
 import { riskOf } from '../../lib/safety/risk.ts'
 import type { Safety } from '../../lib/safety/safety.ts'
+import { roleToApprove } from '../../lib/tools/approvers.ts'
 import { runForViewers } from '../../lib/workspaces/agents/for-viewers.ts'
 import { OWN_TAG } from '../../lib/workspaces/environments/build/ownership.ts'
 import { selectDown } from '../../views/checks/down.ts'
@@ -170,6 +171,7 @@ export const lineOf = (a: Approval): PendingApproval => ({
   label: a.label,
   tier: a.tier,
   risk: riskOf(a),
+  isForAdmins: roleToApprove(a) === 'admin',
   plan: { title: a.plan.title, goes: a.plan.goes, expected: a.plan.expected },
   by: a.askedBy,
   kind: a.askedKind,

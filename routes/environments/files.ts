@@ -1,7 +1,7 @@
 /** Environment files over HTTP: list, editor, check while one types, copy, rename, delete. */
 
 import * as z from 'zod'
-import { AppError, errorText, toAppError } from '../../lib/base/errors.ts'
+import { AppError, toAppError } from '../../lib/base/errors.ts'
 import { limits, limitText } from '../../lib/base/limits.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { covers } from '../../lib/safety/accounts/auth.ts'
@@ -28,7 +28,6 @@ import {
 import type { EnvironmentPlanView } from '../../views/environments/plan.ts'
 import { visibleRun } from '../claude/visible.ts'
 import type { AppContext } from '../context.ts'
-import { statusOf } from '../http/errors.ts'
 import { maybe, maybeWhole, maybeWholeIn, noFields, text } from '../http/fields.ts'
 import { type Ctx, formOf, sendJson, sendPage, varies } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
@@ -138,7 +137,7 @@ const pageOf = async (c: Ctx, app: AppContext, name: string, typed?: string): Pr
 const params = { name: 'The name of the file, without .yaml.' }
 const notFound = 'There is no such file; the response suggests the most similar.'
 
-const doneMessages: Record<string, string> = {
+export const doneMessages: Record<string, string> = {
   saved: 'Saved. Environments that exist stay as they are.',
   added: 'File created. Nothing is built yet.',
 }
@@ -150,16 +149,14 @@ export const show = route(
     scope: 'view',
     summary: 'A file, its mistakes, and all settings that it results in.',
     params,
-    query: () =>
-      z.object({ done: z.string().optional().meta({ description: 'What was just changed.' }) }),
     response: schemas.environmentFile,
     types: pageTypes,
     outcomes: { 404: notFound },
   },
-  async ({ c, params: { name }, query: { done = '' }, send }, app) => {
+  async ({ c, params: { name }, send }, app) => {
     const page = await pageOf(c, app, name)
     return send({
-      html: () => filePage({ ...page, done: doneMessages[done] }),
+      html: () => filePage(page),
       text: () => fileText(page),
       json: () => filePageJson(page),
     })
@@ -173,14 +170,17 @@ const change = {
   method: 'post',
   scope: 'operate',
   response: schemas.environmentFile,
-  againAtStop: true,
 } as const
 
 const changed = async (c: Ctx, app: AppContext, name: string, done: string) => {
   const page = formOf(c) === 'json' ? await pageOf(c, app, name) : undefined
   return [
-    `${paths.environmentFile(name)}?done=${done}`,
-    { json: () => filePageJson(page!), text: () => `Saved ${name}.yaml.` },
+    paths.environmentFile(name),
+    {
+      says: doneMessages[done],
+      json: () => filePageJson(page!),
+      text: () => `Saved ${name}.yaml.`,
+    },
   ] as const
 }
 
@@ -208,11 +208,6 @@ export const add = route(
         lifetime: maybe(30).meta({ description: '24h, 30d' }),
       }),
     outcomes: { ...fileOutcomes, 409: 'The name is taken.' },
-    again: ({ c, error, typed }, app) =>
-      sendPage(c, app, {
-        ...environmentsPage({ ...listOf(c, app), typed, fault: errorText(error) }),
-        status: statusOf[error.kind] as 409 | 422 | 503,
-      }),
   },
   async ({ c, body, done }, app) => {
     const { name: typed, copy, text: whole, ...answers } = body
@@ -242,11 +237,6 @@ export const save = route(
       409: 'Somebody else has changed it since.',
       422: 'It has mistakes, or would break a file that extends it.',
     },
-    again: async ({ c, params: { name }, error, typed }, app) =>
-      sendPage(c, app, {
-        ...filePage({ ...(await pageOf(c, app, name, typed.text)), fault: errorText(error) }),
-        status: statusOf[error.kind] as 409 | 422 | 503,
-      }),
   },
   async ({ c, params: { name }, body, done }, app) => {
     const { version } = body
@@ -275,8 +265,11 @@ export const check = route(
   },
   async ({ c, params: { name }, body }, app) => {
     varies(c)
-    if (formOf(c) === 'html')
-      return sendPage(c, app, filePage(await pageOf(c, app, name, lines(body.text))))
+    if (formOf(c) === 'html') {
+      const page = await pageOf(c, app, name, lines(body.text))
+      const file = { ...page.file, version: body.version ?? page.file.version }
+      return sendPage(c, app, filePage({ ...page, file }))
+    }
     return sendJson(c, checkJson(checked(app, app.environmentFiles.check(name, body.text))))
   },
 )
@@ -293,11 +286,6 @@ export const rename = route(
       404: notFound,
       409: 'The name is taken, or other files extend it.',
     },
-    again: async ({ c, params: { name }, error }, app) =>
-      sendPage(c, app, {
-        ...filePage({ ...(await pageOf(c, app, name)), fault: errorText(error) }),
-        status: statusOf[error.kind] as 409 | 422 | 503,
-      }),
   },
   async ({ c, params: { name }, body, done }, app) => {
     const to = body.name.trim()
@@ -321,6 +309,9 @@ export const remove = route(
   async ({ c, params: { name }, done }, app) => {
     const waiting = await changeFile(c, app, 'delete', { name })
     if (waiting) return waiting
-    return done(paths.environments(), { json: () => environmentsJson(listOf(c, app)) })
+    return done(paths.environments(), {
+      json: () => environmentsJson(listOf(c, app)),
+      says: `${name}.yaml is deleted.`,
+    })
   },
 )

@@ -9,6 +9,7 @@ import { diskFullError, isDiskFull } from '../../lib/base/db/disk-full.ts'
 import { AppError, type AppErrorKind, errorText, toAppError } from '../../lib/base/errors.ts'
 import { shown } from '../../views/components/safe-text.ts'
 import { failurePage, type NearLink } from '../../views/error.ts'
+import { describeRefusal, reasonToast } from '../../views/forms/outcome.ts'
 import { openAiError } from '../chat/openai-error.ts'
 import { isWall, wallError } from '../cluster/wall.ts'
 import type { AppContext } from '../context.ts'
@@ -66,6 +67,13 @@ export const createFailures = (
     if (form === 'json') return sendUndeclaredJson(c, asJson(appError, links), code)
     if (form === 'text') return sendText(c, asText(appError, links), code)
     if (isWall(c.req.path)) return sendHtml(c, wallError(c, app, appError, code), code)
+    if (c.req.method === 'POST' && c.req.header('hx-request')) {
+      c.header('HX-Retarget', '#toasts')
+      c.header('HX-Reswap', 'beforeend')
+      c.header('HX-Reselect', '.toast')
+      return sendHtml(c, reasonToast(describeRefusal(appError)), code)
+    }
+    c.set('refusal', appError)
     const { title, body } = failurePage(appError, links, code, backTo(c, undefined))
     return sendPage(c, app, { title, body, status: code })
   }

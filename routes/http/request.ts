@@ -39,14 +39,17 @@ export const isPerson = (c: Ctx): boolean => c.get('caller')?.kind === 'person'
 /** An id of the database in a URL; 0, which no row has, if it is not a number. */
 export const idFrom = (text = ''): number => (/^\d{1,15}$/.test(text) ? Number(text) : 0)
 
-/** The page that sent a form: by its field `next`, else by the Referer; pages of this site only. */
-export const backTo = (c: Ctx, next: string | undefined): string => {
-  if (next !== undefined) return safeNext(next) ?? paths.hud()
+/** The page of this site from which a request has come. */
+export const findReferrer = (c: Ctx): string | undefined => {
   const referer = c.req.header('referer')
-  if (referer === undefined || !URL.canParse(referer)) return paths.hud()
+  if (referer === undefined || !URL.canParse(referer)) return undefined
   const { host, pathname, search } = new URL(referer)
-  return (host === c.get('client').host && safeNext(pathname + search)) || paths.hud()
+  return host === c.get('client').host ? safeNext(pathname + search) : undefined
 }
+
+/** The page that sent a form: by its field `next`, else by the Referer; pages of this site only. */
+export const backTo = (c: Ctx, next: string | undefined): string =>
+  (next === undefined ? findReferrer(c) : safeNext(next)) ?? paths.hud()
 
 /** Over plain http, browsers send no Sec-Fetch headers; only navigations offer the upgrade. */
 export const isNavigation = ({ req }: Ctx) =>

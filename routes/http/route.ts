@@ -109,10 +109,11 @@ export type Declaration<Body, Query, Param extends string, Schema, Other> = Omit
   /** The compiler lets the handler answer no other JSON than this, and that of `outcomes`. */
   response?: () => Schema
   outcomes?: Record<number, Outcome<Other>>
-  /** Shows the page with its form again after a mistake; scripts get the error itself. */
+  /**
+   * Draws a form again after a mistake. It is only for the login, which must explain itself without cookies, and for a
+   * step that has no address of its own. `forms/answers.ts` does this for all other forms.
+   */
   again?: (mistake: FormMistake<Param>, app: AppContext) => Response | Promise<Response>
-  /** Also when STOP refuses it, so that a long text is not lost. */
-  againAtStop?: boolean
 }
 
 export type FormMistake<Param extends string = string> = {
@@ -136,7 +137,13 @@ export type RouteRequest<Body, Query, Param extends string, Json> = {
   done(next: string, answer: Done<Json>): Response
 }
 
-export type Done<Json> = { json(): Json; text?(): string; status?: 200 | 201 | 202 }
+/** `says`: the notice on the next page. Without one, a form that returns to its own page says "Done." */
+export type Done<Json> = {
+  json(): Json
+  text?(): string
+  status?: 200 | 201 | 202
+  says?: string | undefined
+}
 
 export type Route = Description & {
   params: Record<string, string>
@@ -161,7 +168,7 @@ export const route = <
     app: AppContext,
   ) => Response | Promise<Response>,
 ): Route => {
-  const { again, againAtStop, ...described } = declaration
+  const { again, ...described } = declaration
   const run = async (c: Ctx, app: AppContext): Promise<Response> => {
     const params = c.req.param() as Record<Param, string>
     const mayFollow = !declaration.isMovedForAdmins || c.get('caller')?.scope === 'admin'
@@ -173,14 +180,14 @@ export const route = <
     try {
       const query = declaration.query && checkQuery(declaration.query(), c)
       if (declaration.body) typed = await readBody(c)
+      c.set('typed', typed)
       const body = declaration.body && checkBody(declaration.body(), typed)
       const chosen = declaration.bySite && chosenSite(app, c.req.query('site'))
       const seen = chosen ? atSite(app, chosen.site) : app
       return await handle(requestOf(c, seen, { params, query, body }) as never, seen)
     } catch (thrown) {
       const error = toAppError(thrown)
-      const keepsForm = canRetry(error) || (againAtStop && error.kind === 'halted')
-      if (!again || formOf(c) !== 'html' || !keepsForm) throw thrown
+      if (!again || formOf(c) !== 'html' || !canRetry(error)) throw thrown
       retryAfter(c, error)
       return again({ c, params, error, typed: textsOf(typed) }, app)
     }
@@ -195,8 +202,9 @@ const requestOf = (c: Context<HttpEnv>, app: AppContext, checked: object) => ({
     return callerIn(c)
   },
   send: (forms: Forms<unknown>) => send(c, app, forms),
-  done(next: string, { json, text, status = 200 }: Done<unknown>) {
+  done(next: string, { json, text, status = 200, says }: Done<unknown>) {
     varies(c)
+    c.set('notice', says)
     const form = formOf(c)
     if (form === 'html') return c.redirect(next, 303)
     return text && form === 'text' ? sendText(c, text(), status) : sendJson(c, json(), status)

@@ -98,7 +98,10 @@ const check = <T>(schema: z.ZodType<T>, value: unknown, noun: 'field' | 'paramet
   }
   const all = Object.entries(details).map(([name, what]) => `${name}: ${what}`)
   const more = all.length > 3 ? `; and ${all.length - 3} more` : ''
-  throw new AppError('invalid', `${all.slice(0, 3).join('; ')}${more}.`, { details })
+  throw new AppError('invalid', `${all.slice(0, 3).join('; ')}${more}.`, {
+    details,
+    code: 'wrong-fields',
+  })
 }
 
 /** A field that a form repeats arrives as an array. */

@@ -15,11 +15,10 @@ import { actionOutcomes, answerAction, patienceFor } from '../cluster/actions.ts
 import { machineArgs, machineIn } from '../cluster/machines.ts'
 import * as schemas from '../cluster/schemas.ts'
 import type { AppContext } from '../context.ts'
-import { statusOf } from '../http/errors.ts'
 import { maybe, whole } from '../http/fields.ts'
 import { callerIn, isPerson } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'
-import { formOf, sendPage } from '../http/respond.ts'
+import { formOf } from '../http/respond.ts'
 import { pageTypes, type Route, route } from '../http/route.ts'
 
 const MOST_LINES = 300_000
@@ -156,20 +155,6 @@ const editFile = (param: Param): Route =>
         }),
       response: schemas.actionDone,
       outcomes: actionOutcomes,
-      againAtStop: true,
-      async again({ c, params, error, typed }, app) {
-        const { path = '', passage = '', replacement = '', from, service, kept } = typed
-        const editor = await buildEditor(c, app, params[param]!, service)
-        editor.excerpt = {
-          path,
-          passage,
-          replacement,
-          from: Number(from) || 1,
-          kept: Number(kept) || undefined,
-        }
-        editor.mistake = error.message
-        return sendPage(c, app, { ...fileEditorPage(editor), status: statusOf[error.kind] })
-      },
     },
     async ({ c, caller, params, body: { from: _, ...edit } }, app) => {
       const ref = params[param]!

@@ -19,6 +19,7 @@ import {
 } from '../../views/projects/projects.ts'
 import type { AppContext } from '../context.ts'
 import { changeFile, fileOutcomes } from '../environments/change-file.ts'
+import { doneMessages } from '../environments/files.ts'
 import { noFields } from '../http/fields.ts'
 import { idFrom } from '../http/request.ts'
 import { type Ctx, sendJson } from '../http/respond.ts'
@@ -183,6 +184,9 @@ export const openInEnvironment = route(
     const url = paths.environmentFile(name)
     const answer = { json: () => ({ name, url }) }
     if (app.environmentFiles.list().some((file) => file.name === name)) return done(url, answer)
-    return (await changeFile(c, app, 'write', { name, text })) ?? done(`${url}?done=added`, answer)
+    return (
+      (await changeFile(c, app, 'write', { name, text })) ??
+      done(url, { ...answer, says: doneMessages.added })
+    )
   },
 )

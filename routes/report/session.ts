@@ -73,7 +73,8 @@ export const send = route(
       })
     const session = sessions.since(conversation.id)
     sendSummary({ ...app, sessions }, session, baseOf(c, app))
-    return done(`${paths.conversation(conversation.id)}?done=summary`, {
+    return done(paths.conversation(conversation.id), {
+      says: 'The summary is on its way.',
       json: () => ({ conversation: conversation.id, actions: session.actions.length }),
     })
   },

@@ -11,7 +11,7 @@ import { visibleTo } from '../../lib/base/hidden-commands.ts'
 import { parseKey } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Approval, OpenedCard } from '../../lib/safety/approvals.ts'
-import { whyNotApprove } from '../../lib/tools/approvers.ts'
+import { hasRoleToApprove, whyNotApprove } from '../../lib/tools/approvers.ts'
 import type { ExecutorResult } from '../../lib/tools/types.ts'
 import { actionWords } from '../../views/components/action-labels.ts'
 import { stillThere } from '../../views/components/approval-card.ts'
@@ -35,7 +35,7 @@ import { actionDone } from '../cluster/schemas.ts'
 import { neverCompress } from '../compress.ts'
 import type { AppContext } from '../context.ts'
 import { statusOf } from '../http/errors.ts'
-import { approverIn, backTo, callerIn, idFrom, isPerson } from '../http/request.ts'
+import { approverIn, backTo, callerIn, idFrom, isNavigation, isPerson } from '../http/request.ts'
 import { type Ctx, formOf, sendJson, sendPage, sendText } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { isInPlace } from '../jobs/progress.ts'
@@ -191,7 +191,13 @@ export const open = route(
     types: ['text/html'],
     outcomes: { 409: 'It is decided already, or not possible now.' },
   },
-  ({ c, params, body: { typed } }, app) => armed(c, app, find(app, params.id), { typed }),
+  ({ c, params, body: { typed } }, app) => {
+    const asked = find(app, params.id)
+    // An operator may ask for what only an admin approves. That request has not failed, but waits.
+    const waits =
+      isNavigation(c) && asked.askedBy === callerIn(c).name && !hasRoleToApprove(asked, callerIn(c))
+    return waits ? c.redirect(paths.approval(asked.id), 303) : armed(c, app, asked, { typed })
+  },
 )
 
 const openCard = (c: Ctx, app: AppContext, asked: Approval): Promise<OpenedCard> => {
@@ -479,7 +485,8 @@ const pageOf = (c: Ctx, app: AppContext, approval: Approval): ApprovalPage => {
     state: a.state === 'open' && !isOpen ? 'expired' : a.state,
     rule: a.rule,
     until: dateTime(a.expiresAt, config.timeZone),
-    may: isPerson(c),
+    may: isPerson(c) && hasRoleToApprove(approval, callerIn(c)),
+    mayDeny: isPerson(c) && callerIn(c).scope !== 'view',
     incident: readStanding(app, a.target, findWaitingJob(app, approval), approval.args)?.incident
       .id,
     back: isQuestion ? findPageOfClick(c, a) : undefined,

@@ -1,9 +1,10 @@
 /** Filters of the audit log: fields, time and words. Reports all mistakes at once. */
 import * as z from 'zod'
 import { AppError } from '../../lib/base/errors.ts'
+import { A_MOMENT, type Present, parseMoment } from '../../lib/base/input/moment.ts'
 import { type AuditFilter, facets, phrase } from '../../lib/safety/audit/search.ts'
 import { shown } from '../../views/components/safe-text.ts'
-import { momentIn, whole } from '../cluster/events-query.ts'
+import { whole } from '../cluster/events-query.ts'
 
 export type AuditRequest = {
   wanted: AuditFilter
@@ -18,7 +19,6 @@ const MOST_ACTIONS = 500
 const LONGEST = 300
 const allowed = [...facets, 'since', 'until', 'text', 'before', 'limit'] as const
 
-const A_MOMENT = 'a moment like 2026-11-20T14:00:00Z'
 const words = (text: string) => (text.length <= LONGEST ? text : undefined)
 
 const asked = (description: string) => z.string().optional().meta({ description })
@@ -43,7 +43,8 @@ export const auditPaging = () =>
   })
 
 /** `given` are the parameters of the URL. Forms send their empty fields too; they are ignored. */
-export const wantedAudit = (given: Record<string, string[]>): AuditRequest => {
+export const wantedAudit = (given: Record<string, string[]>, present: Present): AuditRequest => {
+  const momentIn = (text: string) => parseMoment(text, present)
   const query: Record<string, string> = {}
   const mistakes: Record<string, string> = {}
   for (const [name, values] of Object.entries(given)) {
@@ -71,6 +72,9 @@ export const wantedAudit = (given: Record<string, string[]>): AuditRequest => {
   const before = one('before', whole(1, Number.MAX_SAFE_INTEGER), 'the number of a row')
   const limit = one('limit', whole(1, MOST_ACTIONS), `a number from 1 to ${MOST_ACTIONS}`)
   if (Object.keys(mistakes).length > 0)
-    throw new AppError('invalid', 'Some parameters are invalid.', { details: mistakes })
+    throw new AppError('invalid', 'Some parameters are invalid.', {
+      details: mistakes,
+      code: 'wrong-fields',
+    })
   return { wanted, before, limit: limit ?? DEFAULT_ACTIONS, query }
 }

@@ -67,7 +67,7 @@ export const showJson = route(
 )
 
 export const auditOf = (app: AppContext, query: Record<string, string[]> = {}): AuditPage => {
-  const request = wantedAudit(query)
+  const request = wantedAudit(query, { now: app.clock.now(), timeZone: app.config.timeZone })
   const { auditLog } = app
   return {
     now: app.clock.now(),
@@ -137,8 +137,8 @@ export const exportLines = route(
 const types = { csv: 'text/csv; charset=utf-8', jsonl: 'application/jsonl; charset=utf-8' }
 
 /** Reads rows while sending, at the pace of the client. */
-const exportAs = (c: Ctx, { auditLog }: AppContext, as: 'csv' | 'jsonl') => {
-  const { wanted } = wantedAudit(c.req.queries())
+const exportAs = (c: Ctx, { auditLog, clock, config }: AppContext, as: 'csv' | 'jsonl') => {
+  const { wanted } = wantedAudit(c.req.queries(), { now: clock.now(), timeZone: config.timeZone })
   function* lines() {
     if (as === 'csv') yield csvHead()
     for (const rows of auditLog.parts(wanted))

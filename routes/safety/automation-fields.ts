@@ -50,7 +50,7 @@ export const hoursIn = ({ from, until }: HoursForm): Hours => {
 }
 
 const wrong = (details: Record<string, string>): AppError =>
-  new AppError('invalid', Object.values(details).join('; '), { details })
+  new AppError('invalid', Object.values(details).join('; '), { details, code: 'wrong-fields' })
 
 const descriptions: Record<keyof SafetyLimits, string> = {
   yellowPerNode: 'Changes that can be undone, on one node',

@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto'
 import * as z from 'zod'
-import { AppError, errorText } from '../../lib/base/errors.ts'
+import { AppError } from '../../lib/base/errors.ts'
 import { repairChoices } from '../../lib/base/requester.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -24,13 +24,11 @@ import { machinesJson, machinesText } from '../../views/safety/automation-text.t
 import { exceptionText } from '../../views/safety/exceptions.ts'
 import { nightWords } from '../../views/safety/hours.ts'
 import { overrideText } from '../../views/safety/stricter-rules.ts'
-import { readDone } from '../account/parts.ts'
 import type { AppContext } from '../context.ts'
-import { statusOf } from '../http/errors.ts'
 import { noFields } from '../http/fields.ts'
 import { isPerson } from '../http/request.ts'
 import { type Ctx, formOf, type JsonOf, sendPage } from '../http/respond.ts'
-import { type Done, type FormMistake, pageTypes, route } from '../http/route.ts'
+import { type Done, pageTypes, route } from '../http/route.ts'
 import { ownOf, tryOwnRunbook } from '../runbooks/own.ts'
 import { listRepairs } from '../runbooks/repair-rows.ts'
 import {
@@ -70,7 +68,6 @@ export const show = route(
       'What Jarvis may do: level, repairs, circuit breaker, read-only mode, night hours, limits, overrides.',
     query: () =>
       z.object({
-        done: z.string().optional().meta({ description: 'What was just changed.' }),
         repair: z.string().optional().meta({ description: 'The repair whose group is open.' }),
       }),
     response: schemas.machines,
@@ -78,7 +75,6 @@ export const show = route(
   },
   async ({ c, caller, query, send }, app) => {
     const model = modelOf(c, app, {
-      done: readDone(c, doneMessages),
       openRepair: query.repair,
       dryRun: await tryOwnRunbook(app, query.repair, caller),
     })
@@ -101,11 +97,6 @@ const change = (form: MachinesForm) =>
     person,
     response: schemas.machines,
     outcomes: { 409: 'The settings have changed.' },
-    again({ c, error, typed }: FormMistake, app: AppContext) {
-      const fault = { form, text: errorText(error), details: error.details ?? {} }
-      const page = machinesPage(modelOf(c, app, { fault, typed }))
-      return sendPage(c, app, { ...page, status: statusOf[error.kind] as 409 | 422 })
-    },
   }) as const
 
 /** Redirects to the page, which shows the result. */
@@ -116,7 +107,7 @@ const redirectBack = (
 ): [string, Done<JsonOf<typeof schemas.machines>>] => {
   const json = () => machinesJson(modelOf(c, app))
   const text = () => machinesText(modelOf(c, app))
-  return [`${paths.machines()}?done=${what}`, { json, text }]
+  return [paths.machines(), { says: doneMessages[what], json, text }]
 }
 
 /** Changes settings and records the previous values. */

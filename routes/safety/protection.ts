@@ -1,7 +1,7 @@
 /** Protected objects with the reasons, and marks that a person adds and removes. */
 
 import * as z from 'zod'
-import { AppError, errorText } from '../../lib/base/errors.ts'
+import { AppError } from '../../lib/base/errors.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef, refIn } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -14,14 +14,12 @@ import { toPart } from '../../views/account/parts.ts'
 import { shown } from '../../views/components/safe-text.ts'
 import { type ProtectionPage, protectionPage } from '../../views/safety/protection.ts'
 import { protectionJson, protectionText } from '../../views/safety/protection-text.ts'
-import { readDone } from '../account/parts.ts'
 import type { AppContext } from '../context.ts'
-import { statusOf } from '../http/errors.ts'
 import { text } from '../http/fields.ts'
 import { guestIn, nodeIn } from '../http/find-or-404.ts'
 import { isPerson } from '../http/request.ts'
-import { type Ctx, type JsonOf, sendPage } from '../http/respond.ts'
-import { type Done, type FormMistake, pageTypes, route } from '../http/route.ts'
+import type { Ctx, JsonOf } from '../http/respond.ts'
+import { type Done, pageTypes, route } from '../http/route.ts'
 import { reason } from './automation-fields.ts'
 import { changed } from './record-change.ts'
 import * as schemas from './schemas.ts'
@@ -32,8 +30,7 @@ const doneMessages: Record<string, string> = {
   again: 'Its name and tags count again.',
 }
 
-export const protectionPart = (c: Ctx, app: AppContext) =>
-  protectionPage(modelOf(c, app, { done: readDone(c, doneMessages, 'protection') }))
+export const protectionPart = (c: Ctx, app: AppContext) => protectionPage(modelOf(c, app))
 
 export const show = route(
   {
@@ -41,8 +38,6 @@ export const show = route(
     path: paths.protection(),
     scope: 'admin',
     summary: 'Protected objects with the reasons, and the dependency graph.',
-    query: () =>
-      z.object({ done: z.string().optional().meta({ description: 'What was just changed.' }) }),
     response: schemas.protection,
     types: pageTypes,
     movedTo: toPart('protection'),
@@ -67,12 +62,6 @@ const change = (action: Action) =>
     person: 'Only a person changes what is protected.',
     response: schemas.protection,
     outcomes: { 404: 'There is no such object.', 409: 'It stays protected, and why.' },
-    again({ c, error, typed }: FormMistake, app: AppContext) {
-      const form = action === 'mark' ? 'mark' : 'unmark'
-      const fault = { form, text: errorText(error), details: error.details ?? {} } as const
-      const page = protectionPage(modelOf(c, app, { fault, ...(form === 'mark' && { typed }) }))
-      return sendPage(c, app, { ...page, status: statusOf[error.kind] as 404 | 409 | 422 })
-    },
   }) as const
 
 /** Redirects to the page, which shows the result. */
@@ -83,7 +72,7 @@ const redirectBack = (
 ): [string, Done<JsonOf<typeof schemas.protection>>] => {
   const json = () => protectionJson(modelOf(c, app))
   const text = () => protectionText(modelOf(c, app))
-  return [`${paths.protection()}?done=${action}`, { json, text }]
+  return [paths.protection(), { says: doneMessages[action], json, text }]
 }
 
 const markForm = () =>

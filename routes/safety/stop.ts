@@ -75,7 +75,11 @@ const stateAfter = (
   next: string | undefined,
 ): [string, Done<JsonOf<typeof schemas.stop>>] => [
   backTo(c, next),
-  { json: () => stopJson(stop.state()), text: () => stopWords(stop.state()) },
+  {
+    says: stop.state().pressed ? 'STOP is pressed.' : 'STOP is released.',
+    json: () => stopJson(stop.state()),
+    text: () => stopWords(stop.state()),
+  },
 ]
 
 export const stopJson = (state: StopState) =>

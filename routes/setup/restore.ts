@@ -15,7 +15,6 @@ import { restoredPage, restorePage } from '../../views/setup/restore.ts'
 import { demandPassword, ownPassword } from '../account/demand-password.ts'
 import type { AppContext } from '../context.ts'
 import { record } from '../http/audit-log.ts'
-import { statusOf } from '../http/errors.ts'
 import { maybe } from '../http/fields.ts'
 import { sendPage } from '../http/respond.ts'
 import { route } from '../http/route.ts'
@@ -61,11 +60,6 @@ export const restoreBackup = route(
         backup: z.file({ error: 'expected a file' }),
         overwriteConfig: maybe(10),
         ...ownPassword(),
-      }),
-    again: ({ c, error }, app) =>
-      sendPage(c, app, {
-        ...restorePage({ folder: app.config.backups.folder, fault: errorText(error) }),
-        status: statusOf[error.kind],
       }),
   },
   async ({ c, body }, app) => {

@@ -11,7 +11,6 @@ import { type SiteRow, siteRemovedPage, sitesPage } from '../../views/setup/site
 import { stateOfSite } from '../../views/sites/state.ts'
 import type { AppContext } from '../context.ts'
 import { record } from '../http/audit-log.ts'
-import { statusOf } from '../http/errors.ts'
 import { maybe } from '../http/fields.ts'
 import { type Ctx, sendPage } from '../http/respond.ts'
 import { route } from '../http/route.ts'
@@ -51,17 +50,13 @@ const rowsOf = ({ config, sites }: AppContext): SiteRow[] =>
     return { id: id ?? DEFAULT_SITE, name, nodes, state: snapshot && stateOfSite(snapshot) }
   })
 
-const showSites = (c: Ctx, app: AppContext, error?: AppError) => {
+const showSites = (c: Ctx, app: AppContext) => {
   const locked = whyLocked(app)
   const page = sitesPage({
     sites: rowsOf(app),
     locked: locked && errorText(locked),
-    fault: error && errorText(error),
   })
-  return sendPage(c, app, {
-    ...joinParts([page, sshPart(c, app)]),
-    status: error ? (statusOf[error.kind] as 422) : 200,
-  })
+  return sendPage(c, app, joinParts([page, sshPart(c, app)]))
 }
 
 export const show = route(
@@ -85,7 +80,6 @@ export const remove = route(
     outcomes: {
       409: 'It is the last site, it has a job or a copy, an action runs, or the configuration cannot be changed.',
     },
-    again: ({ c, error }, app) => showSites(c, app, error),
   },
   ({ c, params: { site: id }, body }, app) => {
     const locked = whyLocked(app)

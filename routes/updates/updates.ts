@@ -2,18 +2,13 @@
 
 import * as z from 'zod'
 import { seconds, sleep } from '../../lib/base/clock.ts'
-import { errorText } from '../../lib/base/errors.ts'
 import { siteNamed } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { WEEKDAYS } from '../../lib/jobs/schedules/window.ts'
 import { flagsOf } from '../../lib/jobs/updates/guest-input.ts'
 import type { ExecutorResult } from '../../lib/tools/types.ts'
-import { faultText } from '../../views/backups/forms.ts'
 import { guidedHint } from '../../views/setup/lab.ts'
-import { SCHEDULE_LABELS } from '../../views/updates/schedule.ts'
-import { pageWith } from '../../views/updates/selection.ts'
 import {
-  type RefusedUpdateForm,
   type SiteUpdates,
   updatesJson,
   updatesPage,
@@ -24,12 +19,10 @@ import { actionOutcomes, answerAction, patienceFor } from '../cluster/actions.ts
 import { createReader } from '../cluster/live-reads.ts'
 import { actionDone } from '../cluster/schemas.ts'
 import type { AppContext } from '../context.ts'
-import { statusOf } from '../http/errors.ts'
 import { maybe, maybeWhole } from '../http/fields.ts'
 import { siteIn } from '../http/request.ts'
-import { formOf, sendPage } from '../http/respond.ts'
-import { type FormMistake, pageTypes, route } from '../http/route.ts'
-import { readBody } from '../http/validate.ts'
+import { formOf } from '../http/respond.ts'
+import { pageTypes, route } from '../http/route.ts'
 import { refreshStaleLists } from './fresh-lists.ts'
 import { holdSchema } from './holds.ts'
 import { probationSchema } from './probations.ts'
@@ -209,36 +202,7 @@ const action = {
   scope: 'operate',
   response: actionDone,
   outcomes: actionOutcomes,
-  againAtStop: true,
 } as const
-
-/** A refused form is shown with its site alone, so that the reason is in sight. */
-const siteOfForm = (app: AppContext, typed: FormMistake['typed']): SiteUpdates => {
-  const sites = updatesIn(app)
-  return sites.find(({ site }) => site === typed.cluster) ?? sites[0]!
-}
-
-const showAgain =
-  (form: RefusedUpdateForm['form']) =>
-  async ({ c, error, typed }: FormMistake, app: AppContext): Promise<Response> => {
-    // `typed` has no repeated fields.
-    const ticked = Object.entries(await readBody(c)).flatMap(([name, values]) =>
-      [values].flat().map((value) => `${name}=${value}`),
-    )
-    const unselected = error.kind === 'invalid' && !ticked.some((one) => /^(vmid|node)=/.test(one))
-    const fault = unselected ? `Select one or more ${form} first.` : errorText(error)
-    const one = siteOfForm(app, typed)
-    const vmid = Number(ticked.find((field) => field.startsWith('vmid='))?.slice('vmid='.length))
-    const page = updatesPage({
-      now: app.clock.now(),
-      mayAct: true,
-      isCounting: false,
-      sites: [one],
-      page: pageWith(one.guests, vmid),
-      refused: { site: one.site, form, fault, ticked },
-    })
-    return sendPage(c, app, { ...page, status: statusOf[error.kind] })
-  }
 
 const pageAfter = ({ data }: ExecutorResult): string =>
   typeof data?.url === 'string' ? data.url : paths.updates()
@@ -247,7 +211,6 @@ export const updateGuests = route(
   {
     ...action,
     path: paths.updatesOf('guests'),
-    again: showAgain('guests'),
     summary: 'Updates the packages or images of guests, or rehearses their update in a copy.',
     body: () =>
       z.strictObject({
@@ -281,7 +244,6 @@ export const updateNodes = route(
   {
     ...action,
     path: paths.updatesOf('nodes'),
-    again: showAgain('nodes'),
     summary: 'Updates or reboots nodes, one at a time.',
     body: () =>
       z.strictObject({
@@ -323,18 +285,6 @@ export const saveSchedule = route(
         reboot: ticked(),
         cluster: maybe(24),
       }),
-    async again({ c, error, typed }, app) {
-      const one = siteOfForm(app, typed)
-      const refusedSchedule = { site: one.site, fault: faultText(error, SCHEDULE_LABELS), typed }
-      const page = updatesPage({
-        now: app.clock.now(),
-        mayAct: true,
-        isCounting: false,
-        sites: [one],
-        refusedSchedule,
-      })
-      return sendPage(c, app, { ...page, status: statusOf[error.kind] })
-    },
   },
   async ({ c, caller, body }, { tools }) => {
     const given = Object.entries({

@@ -8,14 +8,12 @@ import { assetsOf } from '../http/static-files.ts'
 export const withVoice = <P extends Pick<Page, 'body' | 'assets'>>(
   { config }: AppContext,
   page: P,
-  { isDraftSpoken = false } = {},
 ): P => {
   const { enabled, language, speech, transcription } = config.voice
   if (!enabled) return page
   const { url } = assetsOf(config.root)
   const controls = voiceControls({
     language,
-    isDraftSpoken,
     hasSpeechServer: speech !== undefined,
     hasTranscriptionServer: transcription !== undefined,
     scripts: { listener: url('voice-listener.js'), reader: url('voice-reader.js') },

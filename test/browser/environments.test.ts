@@ -28,7 +28,7 @@ environments(
     await page.click('text="Change it to memory"')
     await holds(page, `document.querySelector('.panel.result')?.innerText.includes('memory: 1024')`)
     await page.click('text="Save"')
-    await page.locator('.done').waitFor()
+    await page.locator('.toast.proven').waitFor()
     assert.is(await page.inputValue('#text'), 'extends: dev-web\nplatform:\n  memory: 1024\n')
     assert.equal(said, [])
   },
@@ -52,7 +52,7 @@ environments('without JavaScript the same file is written in a text area', async
   assert.is(await page.inputValue('#text'), 'extends: base\nlifetme: 4h')
   await page.fill('#text', 'extends: base\nlifetime: 4h')
   await page.click('text="Save"')
-  assert.match(await page.locator('.done').innerText(), 'Saved')
+  assert.match(await page.locator('.toast.proven').innerText(), 'Saved')
 })
 
 environments.run()

@@ -9,6 +9,7 @@ import { approveCall, runJob } from '../support/run-job.ts'
 import { openTestJarvis, type TestJarvis } from '../support/test-jarvis.ts'
 import { openLab } from '../support/test-lab.ts'
 import { until } from '../support/until.ts'
+import { listInvalid, readField, readOutcome } from '../support/visitor.ts'
 
 const page = suite<{ jarvis: TestJarvis }>('the page of updates')
 page.before(async (t) => {
@@ -51,16 +52,16 @@ page('a container with a database gets its commands, each on a line', async ({ j
   const json = { verb: 'release', vmid: [302] }
   const html = await (await jarvis.post('/updates/guests', { as: 'alice', json })).text()
   guest.data = data
-  assert.match(html, /<pre class="by-hand">[^<]*\nreboot\n[^<]*pg_upgradecluster/)
+  assert.match(html, /\nreboot\n[^<]*pg_upgradecluster/)
 })
 
 page('several guests make one approval, and none make an error', async ({ jarvis }) => {
   const post = (vmid: number[]) =>
     jarvis.post('/updates/guests', { as: 'alice', json: { verb: 'update', vmid } })
-  assert.match(
-    await (await post([])).text(),
-    /Select one or more guests.*action="\/updates\/guests"/s,
-  )
+  const none = await jarvis
+    .visit()
+    .submit('/updates', '/updates/guests', { verb: 'update', keepSnapshot: 'yes' })
+  assert.is(readOutcome(none), 'Select at least one guest.')
   assert.is((await post([302, 303])).status, 307)
   assert.is(jarvis.safety.approvals.waiting().length, 1)
 })
@@ -68,12 +69,11 @@ page('several guests make one approval, and none make an error', async ({ jarvis
 page(
   'a refusal keeps the selection, and the VM of Jarvis cannot be selected',
   async ({ jarvis }) => {
-    const json = { verb: 'update', vmid: [302, 303, 100] }
-    const refused = await jarvis.post('/updates/guests', { as: 'alice', json })
-    const html = await refused.text()
-    assert.is(refused.status, 409)
-    assert.match(html, '100 Ubuntu-Desktop is stopped')
-    assert.equal(html.match(/\d+(?=" checked)/g), ['302', '303'])
+    const form = { verb: 'update', vmid: ['302', '303', '100'], keepSnapshot: 'yes' }
+    const refused = await jarvis.visit().post('/updates', '/updates/guests', form)
+    const { html } = refused
+    assert.match(readOutcome(refused), '100 Ubuntu-Desktop is stopped')
+    assert.equal(readField(refused, 'vmid'), ['302', '303'])
     assert.not.match(html, 'value="103"')
   },
 )
@@ -96,9 +96,13 @@ page(
   'the form of the schedule keeps a mistake, and the page shows the next run',
   async ({ jarvis }) => {
     const post = (json) => jarvis.post('/updates/schedule', { as: 'alice', json })
-    const refused = await post({ day: 'monday', hour: '25', tag: '' })
-    assert.is(refused.status, 422)
-    assert.match(await refused.text(), /From: expected 0 to 23.*value="monday" selected/s)
+    const refused = await jarvis
+      .visit()
+      .submit('/updates', '/updates/schedule', { day: 'monday', hour: '25' })
+    assert.equal(
+      [readOutcome(refused), listInvalid(refused), readField(refused, 'day')],
+      ['Expected 0 to 23.', ['hour'], ['monday']],
+    )
     assert.is((await post({ day: 'monday', hour: '4', tag: '', images: 'yes' })).status, 307)
     await approveCall(jarvis, 'guest_update_schedule', { day: 'monday', hour: 4 })
     const text = await (await jarvis.get('/updates', 'view', 'text/plain')).text()
@@ -129,9 +133,11 @@ page('hundreds of guests come in pages, which Select all and a refusal keep', as
     const selectAll = linkIn(await read(linkIn(first, 'Next')), 'Select all')
     assert.match(selectAll, 'site=')
     assert.equal(tickedIn(await read(selectAll)), vmids.slice(200))
-    const json = { verb: 'update', vmid: [vmids.at(-1), 99999] }
-    const refused = await jarvis.post('/updates/guests', { as: 'alice', json })
-    assert.equal(tickedIn(await refused.text()), vmids.slice(-1))
+    const form = { verb: 'update', vmid: [vmids.at(-1), '99999'], keepSnapshot: 'yes' }
+    const refused = await jarvis
+      .visit()
+      .post(linkIn(first, 'Next').split('#')[0], '/updates/guests', form)
+    assert.equal(readField(refused, 'vmid'), vmids.slice(-1))
   } finally {
     await jarvis.close()
   }

@@ -19,6 +19,7 @@ import * as users from '../../routes/account/users.ts'
 import type { App, AppContext, HttpEnv } from '../../routes/context.ts'
 import { cookieName } from '../../routes/http/cookies.ts'
 import { createFailures } from '../../routes/http/errors.ts'
+import { answerForms } from '../../routes/http/forms/answers.ts'
 import { type GuardOptions, guard } from '../../routes/http/guard.ts'
 import { createRefusalLog } from '../../routes/http/refusals.ts'
 import { bindRoutes, type Route, route } from '../../routes/http/route.ts'
@@ -26,6 +27,7 @@ import { alice, desk, firefox } from './cast.ts'
 import { type FakeClock, fakeClock } from './clock.ts'
 import { openTestDb } from './database.ts'
 import { followMoved } from './moved.ts'
+import { openVisitor } from './visitor.ts'
 
 const root = join(import.meta.dirname ?? '.', '../..')
 
@@ -182,7 +184,7 @@ const toys: readonly Route[] = [
 const openToys = (needs: AppContext, options: GuardOptions, more: readonly Route[]): App => {
   const app: App = new Hono<HttpEnv>()
   const failures = createFailures(needs)
-  app.use(guard(needs, options))
+  app.use(answerForms(needs), guard(needs, options))
   bindRoutes(app, needs, [...toys, ...more])
   app.notFound(failures.missing)
   app.onError(failures.caught)
@@ -203,10 +205,12 @@ export type Ask = {
   at?: string
 }
 
+const HERE = 'http://127.0.0.1:4000'
+
 /** Sends a request as a present browser does: HTML accepted, own Origin with a form. */
 const visitors = (app: App, auth: Auth) => {
   const ask = async (path: string, how: Ask = {}): Promise<Response> => {
-    const { form, json, from = desk, local, at = 'http://127.0.0.1:4000' } = how
+    const { form, json, from = desk, local, at = HERE } = how
     const headers: Record<string, string> = {
       'user-agent': firefox,
       accept: 'text/html',
@@ -239,6 +243,14 @@ const visitors = (app: App, auth: Auth) => {
   return {
     ask,
     logIn,
+    /** A browser without JavaScript that has these cookies. */
+    visit: (cookie: string) =>
+      openVisitor(
+        (url, { headers, body }) =>
+          ask(url.slice(HERE.length), { headers: headers as Ask['headers'], body }),
+        HERE,
+        cookie,
+      ),
     /** Alice has an account and has logged in; the answer is her cookie. */
     async aliceIsIn(how: Ask = {}) {
       if (!auth.accounts.find(alice.name)) await auth.accounts.create(alice)

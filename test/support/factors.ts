@@ -59,7 +59,7 @@ export const setUpApp = async (t: AuthSite) => {
   const secret = fromBase32(/secret=([A-Z2-7]{32})/.exec(page)![1]!)
   const code = codeOf(secret, t.clock.now())
   const done = await post(paths.loginSetting('app/confirm'), { code }, cookie)
-  assert.is(done.status, 200)
+  assert.is(done.status, 201)
   const codes = [...(await done.text()).matchAll(/<code>([\w-]{14})<\/code>/g)].map((m) => m[1]!)
   return { secret, codes, session }
 }

@@ -25,6 +25,7 @@ import { followMoved } from './moved.ts'
 import { type Probes, scheduledProbes } from './probes.ts'
 import { newFolder, startTestJarvis, testConfig } from './start-jarvis.ts'
 import { namedSitesOf, openLab, type TestLabOptions } from './test-lab.ts'
+import { openVisitor } from './visitor.ts'
 
 export type Given = {
   probes?: Probes
@@ -180,6 +181,8 @@ export const openTestJarvis = async (given: Given = {}) => {
     /** Audit entries, oldest first. */
     audit: () => auditLog.list({ limit: 100 }).reverse(),
     tokenOf,
+    /** Alice in a browser without JavaScript. */
+    visit: () => openVisitor(app.request, 'http://localhost', cookie()),
     /** Sends a POST with an operate token, or as alice in her browser. */
     async post(path: string, { as, form, json, headers }: Ask = {}) {
       const body = form

@@ -4,7 +4,6 @@ import { age, dateTime } from '../../lib/base/format.ts'
 import { button } from '../components/button.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
-import { faultLine } from './login.ts'
 
 /** A block of the settings. Settings do not age, so it has no lit edge. */
 export const block = (id: string, title: string, body: Html): Html =>
@@ -12,8 +11,13 @@ export const block = (id: string, title: string, body: Html): Html =>
 ${body}
 </div></section>`
 
-export const ending = (action: string, word: string, what: string): Html =>
-  html`<form method="post" action="${action}">${button({ text: word, label: `${word} ${shown(what)}` })}</form>`
+/** Copies the secret of its page, which needs the asset copy.js. */
+export const COPY_BUTTON = html`<p hidden><button class="btn" type="button" data-copy=".secret code">Copy</button> <span role="status"></span></p>`
+
+export const ending = (action: string, word: string, what: string): Html => {
+  const label = `${word} ${shown(what)}`
+  return html`<form method="post" action="${action}">${button({ text: word, label, action, confirm: `${label}?` })}</form>`
+}
 
 /** `3 min ago`, or the date where it is still to come. */
 export const moment = (at: number, { now, timeZone }: { now: number; timeZone: string }): Html =>
@@ -24,9 +28,3 @@ export const ownPasswordField = (id: string, account: string): Html =>
   html`<input type="hidden" name="username" value="${account}" autocomplete="username">
 <div class="field mono"><label for="${id}">Confirm with your Jarvis password</label><input id="${id}" name="password" type="password"
   autocomplete="current-password"></div>`
-
-/** The error of a form, shown above it. */
-export const faultOf = (
-  { fault }: { fault?: { form: string; text: string } | undefined },
-  form: string,
-): Html | '' => (fault?.form === form ? faultLine(fault.text) : '')

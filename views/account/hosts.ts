@@ -7,7 +7,6 @@ import { check, field } from '../components/field.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import { block, moment } from './block.ts'
-import { faultLine } from './login.ts'
 import { type SettingsPart, settingsPart } from './parts.ts'
 
 type Kind = HostEntry['kind']
@@ -18,8 +17,6 @@ export type HostsPage = {
   accepted: readonly AcceptedHost[]
   seen: readonly SeenHost[]
   configured: Record<Kind, string[]>
-  done?: string | undefined
-  fault?: string | undefined
 }
 
 /** A name is never shortened, because its end tells whose it is. */
@@ -70,9 +67,8 @@ ${entries(m, 'proxy', proxyFields())}`
 export const hostsPage = (m: HostsPage): SettingsPart =>
   settingsPart(
     'hosts',
-    { done: m.done },
-    html`${faultLine(m.fault)}
-<div class="columns stacked">
+    {},
+    html`<div class="columns stacked">
 <div>${block('host-names', 'Names', names(m))}</div>
 <div>${block('proxies', 'Proxies', proxies(m))}</div>
 </div>`,

@@ -66,16 +66,13 @@ const PAGES: { title: string; names: readonly PartName[] }[] = [
 const pageOf = (name: PartName) => PAGES.find(({ names }) => names.includes(name))!
 const addressOf = (name: PartName): string => parts[pageOf(name).names[0]!].href
 
-/** For `movedTo`. The query keeps the result of a form, and names the part that shows it. */
-export const toPart =
-  (name: PartName) =>
-  ({ done }: Record<string, string>): string =>
-    `${addressOf(name)}${done ? `?${new URLSearchParams({ part: name, done })}` : ''}#part-${name}`
+/** For `movedTo`. */
+export const toPart = (name: PartName) => (): string => `${addressOf(name)}#part-${name}`
 
 /** By itself it is the page that answers one of its forms. */
 export type SettingsPart = PageBody & { top: Html; content: Html }
 
-/** `done` is the result of the last form. Only admins have other pages than Account. */
+/** `done` is the result of a form that restarts Jarvis, which no redirect would outlive. Only admins have other pages than Account. */
 type PartOptions = { done?: string | undefined; isAdmin?: boolean; assets?: readonly string[] }
 
 export const settingsPart = (

@@ -7,17 +7,12 @@ import { field } from '../components/field.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import { block, ending, moment } from './block.ts'
-import { faultLine } from './login.ts'
 import { type SettingsPart, settingsPart } from './parts.ts'
 
 export type SecretsPage = {
   now: number
   timeZone: string
   secrets: SecretInfo[]
-  /** The name that the form starts with. */
-  name?: string | undefined
-  done?: string | undefined
-  fault?: string | undefined
 }
 
 /** Secrets that Jarvis uses by itself, and what for. */
@@ -32,7 +27,7 @@ const known: Record<string, string> = {
 export const secretsPage = (m: SecretsPage): SettingsPart =>
   settingsPart(
     'secrets',
-    { done: m.done },
+    {},
     html`<div class="columns stacked">
 <div>${block(
       'secrets',
@@ -40,7 +35,7 @@ export const secretsPage = (m: SecretsPage): SettingsPart =>
       html`<p class="note">Keys and passwords of other services. Nobody can read them here again, and no model ever sees one.</p>
 ${m.secrets.length === 0 ? html`<p class="empty">No secrets.</p>` : table(m)}`,
     )}</div>
-<div>${block('new-secret', 'Set a secret', html`${faultLine(m.fault)}${form(m)}`)}</div>
+<div>${block('new-secret', 'Set a secret', form(m))}</div>
 </div>`,
   )
 
@@ -61,9 +56,9 @@ const row = ({ name, stored, source, lastUse }: SecretInfo, m: SecretsPage) =>
 `
 
 /** Suggests what is missing. The value is never put back into the form. */
-const form = ({ secrets, name }: SecretsPage): Html => {
+const form = ({ secrets }: SecretsPage): Html => {
   const isThere = (one: string) => secrets.some((s) => s.name === one && (s.stored || s.source))
-  const wanted = name ?? Object.keys(known).find((one) => !isThere(one)) ?? ''
+  const wanted = Object.keys(known).find((one) => !isThere(one)) ?? ''
   return html`<form class="fields" method="post" action="${paths.secrets()}">
 ${field({
   id: 'secret-name',

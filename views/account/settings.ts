@@ -5,8 +5,7 @@ import { button } from '../components/button.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import { type Appearance, appearanceTab } from './appearance.ts'
-import { block, faultOf, moment, ownPasswordField } from './block.ts'
-import { faultLine } from './login.ts'
+import { block, moment, ownPasswordField } from './block.ts'
 import { type SettingsPart, settingsPart } from './parts.ts'
 import { type Fresh, freshKey, type KeyRow, keysTab } from './tokens.ts'
 
@@ -21,7 +20,6 @@ export type SessionRow = {
 }
 
 export type SettingsTab = 'profile' | 'tokens' | 'wall-keys' | 'appearance'
-export type Section = 'password' | 'sessions' | 'tokens' | 'wall-keys' | 'appearance'
 
 export type SettingsPage = {
   tab: SettingsTab
@@ -36,8 +34,6 @@ export type SettingsPage = {
   wallKeys: KeyRow[]
   appearance: Appearance
   fresh?: Fresh | undefined
-  fault?: { form: Section; text: string } | undefined
-  done?: string | undefined
   /** After a new password: keys that the account made and that still work. */
   leftKeys?: readonly KeyRow[] | undefined
   minLength: number
@@ -47,7 +43,7 @@ export type SettingsPage = {
 export const settingsPage = (m: SettingsPage): SettingsPart =>
   settingsPart(
     m.tab,
-    { done: m.done, isAdmin: m.isAdmin, assets: m.fresh ? ['copy.js'] : [] },
+    { isAdmin: m.isAdmin, assets: m.fresh ? ['copy.js'] : [] },
     html`${m.fresh ? freshKey(m.fresh) : ''}${m.leftKeys?.length ? leftKeys(m, m.leftKeys) : ''}
 ${tabOf(m)}`,
   )
@@ -65,7 +61,7 @@ const sessions = (m: SettingsPage) =>
   block(
     'sessions',
     'Sessions',
-    html`${faultOf(m, 'sessions')}<form method="post" action="${paths.otherSessions()}">
+    html`<form method="post" action="${paths.otherSessions()}">
 <button hidden disabled></button>
 <table class="plain long">
 <thead><tr><th scope="col">Browser</th><th scope="col">Address</th><th scope="col">Started</th><th scope="col">Last used</th>
@@ -106,15 +102,14 @@ const leftKeys = (m: SettingsPage, keys: readonly KeyRow[]) =>
             : html`last used ${moment(k.usedAt, m)} from ${shown(k.usedFrom)}`
         }</li>`,
     )}</ul>
-<form method="post" action="${paths.ownKeys()}"><div class="steps">${button({ text: keys.length === 1 ? 'Revoke' : `Revoke all ${keys.length}`, kind: 'danger' })}</div></form>`,
+<form method="post" action="${paths.ownKeys()}"><div class="steps">${button({ text: keys.length === 1 ? 'Revoke' : `Revoke all ${keys.length}`, kind: 'danger', confirm: 'Revoke these tokens and wall keys?' })}</div></form>`,
   )
 
 const password = (m: SettingsPage) =>
   block(
     'password',
     'Password',
-    html`${m.fault?.form === 'password' ? faultLine(m.fault.text) : ''}
-<form class="credentials fields" method="post" action="${paths.password()}">
+    html`<form class="credentials fields" method="post" action="${paths.password()}">
 <input type="hidden" name="username" value="${m.account ?? ''}" autocomplete="username">
 <div class="field mono"><label for="current">Current password</label><input id="current" name="current" type="password"
   autocomplete="current-password" required></div>

@@ -6,8 +6,7 @@ import { button } from '../components/button.ts'
 import { check } from '../components/field.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
-import { block, ending, moment, ownPasswordField } from './block.ts'
-import { faultLine } from './login.ts'
+import { block, COPY_BUTTON, ending, moment, ownPasswordField } from './block.ts'
 import { qrDrawing } from './qr-drawing.ts'
 import type { SettingsPage } from './settings.ts'
 
@@ -47,7 +46,7 @@ export const freshKey = ({ kind, name, secret, url, qr, authority }: Fresh): Htm
     `${kind === 'token' ? 'The token' : 'The URL for the wall'} “${shown(name)}”`,
     html`<p>Copy it now: it is shown only once.</p>
 <p class="secret"><code>${kind === 'token' ? secret : url}</code></p>
-<p hidden><button class="btn" type="button" data-copy=".secret code">Copy</button> <span role="status"></span></p>
+${COPY_BUTTON}
 ${
   kind === 'token'
     ? html`<p>Try it:</p>
@@ -79,7 +78,7 @@ ${keys.length === 0 ? html`<p class="empty">${none}</p>` : keyTable(m, keys, pat
 <div>${block(
     `new-${tab}`,
     isToken ? 'New token' : 'New wall key',
-    html`${m.fault?.form === tab ? faultLine(m.fault.text) : ''}${isToken ? tokenForm(m) : wallForm()}`,
+    isToken ? tokenForm(m) : wallForm(),
   )}</div>
 </div>`
 }

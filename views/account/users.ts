@@ -6,7 +6,7 @@ import { button } from '../components/button.ts'
 import { shown } from '../components/safe-text.ts'
 import { columns } from '../components/text-table.ts'
 import type { Html } from '../layout.ts'
-import { block, ending, faultOf, moment, ownPasswordField } from './block.ts'
+import { block, COPY_BUTTON, ending, moment, ownPasswordField } from './block.ts'
 import { type SettingsPart, settingsPart } from './parts.ts'
 import { type UnconfirmedLine, unconfirmedWords } from './unconfirmed.ts'
 
@@ -42,8 +42,6 @@ export type UsersPage = {
   invitations: InvitationRow[]
   /** A new link, shown only once. */
   fresh?: { role: AccountRole; url: string; expiresAt: number } | undefined
-  fault?: { form: string; text: string } | undefined
-  done?: string | undefined
 }
 
 export const roleWords: Record<AccountRole, string> = {
@@ -55,12 +53,12 @@ export const roleWords: Record<AccountRole, string> = {
 export const usersPage = (m: UsersPage): SettingsPart =>
   settingsPart(
     'users',
-    { done: m.done },
+    { assets: m.fresh ? ['copy.js'] : [] },
     html`${m.fresh ? freshLink(m, m.fresh) : ''}
 ${m.unconfirmed.map((login) => waiting(m, login))}
 <div class="columns stacked">
 <div>${block('users', 'Users', userTable(m))}</div>
-<div>${m.viewer === undefined ? '' : block('invite', 'Invite a user', inviteForm(m, m.viewer))}${
+<div>${m.viewer === undefined ? '' : block('invite', 'Invite a user', inviteForm(m.viewer))}${
       m.invitations.length === 0
         ? ''
         : block('invitations', 'Pending invitations', invitationTable(m))
@@ -73,14 +71,15 @@ const freshLink = (m: UsersPage, { role, url, expiresAt }: NonNullable<UsersPage
     'fresh',
     `The link for an account with the role ${role}`,
     html`<p>Send it to one person now: it is shown only once. It creates one account and works until ${dateTime(expiresAt, m.timeZone)}.</p>
-<p class="secret"><code>${url}</code></p>`,
+<p class="secret"><code>${url}</code></p>
+${COPY_BUTTON}`,
   )
 
 const waiting = (m: UsersPage, login: UnconfirmedLine): Html =>
   block(
     `confirm-${login.accountId}`,
     `Was this you? ${shown(login.account)}`,
-    html`${faultOf(m, `confirm-${login.accountId}`)}<p>${unconfirmedWords(login)} Made ${age(login.madeAt, m.now)} ago.</p>
+    html`<p>${unconfirmedWords(login)} Made ${age(login.madeAt, m.now)} ago.</p>
 ${
   m.viewer === undefined
     ? ''
@@ -105,22 +104,19 @@ const userRow = (m: UsersPage, u: UserRow): Html => {
   return html`<tr id="user-${u.id}"><th scope="row">${shown(u.name)}${u.name === m.viewer ? ' (you)' : ''}</th>
 <td data-label="Role">${u.role}</td><td data-label="Created">${moment(u.createdAt, m)}${u.madeBy ? html` by ${shown(u.madeBy)}` : ''}</td>
 <td data-label="Last seen">${seen}${u.sessions > 1 ? `, ${u.sessions} sessions` : ''}</td>
-<td class="what">${m.viewer === undefined ? '' : changeForm(m, u, m.viewer)}</td></tr>
+<td class="what">${m.viewer === undefined ? '' : changeForm(u, m.viewer)}</td></tr>
 `
 }
 
-/** Closed until it is needed; open again with its mistake. */
-const changeForm = (m: UsersPage, u: UserRow, viewer: string): Html => {
-  const fault = faultOf(m, `user-${u.id}`)
-  return html`<details${fault ? ' open' : ''}><summary>Change<span class="unseen"> ${shown(u.name)}</span></summary>
-<form class="fields" method="post" action="${paths.userAction(u.id, 'role')}">${fault}
+const changeForm = (u: UserRow, viewer: string): Html =>
+  html`<details><summary>Change<span class="unseen"> ${shown(u.name)}</span></summary>
+<form class="fields" method="post" action="${paths.userAction(u.id, 'role')}">
 ${roleField(`role-${u.id}`, u.role)}
 ${ownPasswordField(`password-${u.id}`, viewer)}
 <div class="steps">${button({ text: 'Change role' })}<button class="btn danger"
   formaction="${paths.userAction(u.id, 'remove')}">Remove account</button></div>
 <p class="hint">Removing it ends its sessions, streams and terminals at once, and revokes the tokens and wall keys that it created.</p>
 </form></details>`
-}
 
 const roleField = (id: string, chosen: AccountRole): Html =>
   html`<div class="field"><label for="${id}">Role</label><select id="${id}" name="role">${Object.entries(
@@ -130,8 +126,9 @@ const roleField = (id: string, chosen: AccountRole): Html =>
       html`<option value="${role}"${role === chosen ? ' selected' : ''}>${words}</option>`,
   )}</select></div>`
 
-const inviteForm = (m: UsersPage, viewer: string): Html => html`${faultOf(m, 'invite')}
-<form class="fields" method="post" action="${paths.invitations()}">
+const inviteForm = (
+  viewer: string,
+): Html => html`<form class="fields" method="post" action="${paths.invitations()}">
 ${roleField('invite-role', 'view')}
 ${ownPasswordField('invite-password', viewer)}
 <div class="steps">${button({ text: 'Create invitation link' })}<span class="reason">It works once, for three days.</span></div>

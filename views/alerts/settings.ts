@@ -8,7 +8,7 @@ import type { Channel } from '../../lib/incidents/alerts/channel-store.ts'
 import type { Alert } from '../../lib/incidents/alerts/outbox.ts'
 import type { QuietHours } from '../../lib/incidents/alerts/quiet-hours.ts'
 import type { AlertTopic, ChannelField, ChannelType } from '../../lib/incidents/alerts/types.ts'
-import { block, faultOf, moment } from '../account/block.ts'
+import { block, moment } from '../account/block.ts'
 import { type SettingsPart, settingsPart } from '../account/parts.ts'
 import { button } from '../components/button.ts'
 import { field } from '../components/field.ts'
@@ -36,11 +36,8 @@ export type AlertsPage = {
   subscriptions: ReadonlyMap<number, ShownSubscription>
   /** By the id of a channel that strangers could read. */
   warnings: ReadonlyMap<number, string>
-  done?: string | undefined
   /** The channel that was just added; it is shown open, with its test button. */
   added?: number | undefined
-  fault?: { form: string; text: string } | undefined
-  typed?: Readonly<Record<string, string | undefined>> | undefined
 }
 
 const topicWords: Record<AlertTopic, string> = {
@@ -69,7 +66,7 @@ const sentenceOf = ({ channels }: AlertsPage): string => {
 export const alertsPage = (m: AlertsPage): SettingsPart =>
   settingsPart(
     'alerts',
-    { done: m.done },
+    {},
     html`<div class="columns aside">
 <div>${waysBlock(m)}${m.channels.length === 0 ? '' : topicsBlock(m)}</div>
 <div>${quietBlock(m)}${answerBlock(m)}${latestBlock(m)}</div>
@@ -92,23 +89,16 @@ const channelRow = (c: Channel, m: AlertsPage): Html => {
   const subscription = m.subscriptions.get(c.id)
   const warning = m.warnings.get(c.id)
   const isOpen =
-    m.fault?.form === form ||
-    m.added === c.id ||
-    subscription ||
-    warning ||
-    pairing?.invitation ||
-    pairing?.isShared
+    m.added === c.id || subscription || warning || pairing?.invitation || pairing?.isShared
   const isEditable = type !== undefined && c.kind !== 'push'
   const recipient = type?.fields.find(({ isRecipient }) => isRecipient)
-  const values = m.fault?.form === form && m.typed?.kind ? m.typed : c.settings
   const fails = c.failingSince !== undefined
   return html`<details class="way" id="${form}"${isOpen ? ' open' : ''}><summary>${glyph(fails ? 'failed' : 'proven', fails ? 'failing' : 'set up')}<b>${shown(c.name)}</b>
 <span>${shown((recipient && c.settings[recipient.name]) ?? type?.title ?? c.kind)}${fails ? html` <strong class="crit">failing</strong>` : ''}</span><span class="btn">Test and edit</span></summary>
-${fails && m.fault?.form !== form ? html`<p class="mistake">Failing since ${moment(c.failingSince!, m)}: ${shown(c.error)}</p>` : ''}${faultOf(m, form)}
-${warning ? html`<p class="mistake">Strangers could read this channel. ${warning}</p>` : ''}${subscription ? subscriptionPart(subscription) : ''}
+${fails ? html`<p class="mistake">Failing since ${moment(c.failingSince!, m)}: ${shown(c.error)}</p>` : ''}${warning ? html`<p class="mistake">Strangers could read this channel. ${warning}</p>` : ''}${subscription ? subscriptionPart(subscription) : ''}
 <div class="steps"><form method="post" action="${paths.alertTest(c.id)}">${button({ text: 'Send a test', kind: 'primary' })}</form></div>
 ${pairing ? pairingPart(c.id, pairing, passwordField(`${form}-pair`)) : ''}
-<form class="fields" method="post" action="${paths.alertChannel(c.id)}">${isEditable ? fieldsOf(type, form, values, { isEdited: true, hasSecret: m.withSecret.has(c.id) }) : ''}
+<form class="fields" method="post" action="${paths.alertChannel(c.id)}">${isEditable ? fieldsOf(type, form, c.settings, { isEdited: true, hasSecret: m.withSecret.has(c.id) }) : ''}
 ${passwordField(form)}<div class="steps">${isEditable ? button({ text: 'Save' }) : ''}<button class="btn" formaction="${paths.alertRemoval(c.id)}" aria-label="Remove ${shown(c.name)}">Remove</button></div></form>
 <p class="note">Added by ${shown(c.madeBy)}. The previous recipient is notified of a change.</p></details>
 `
@@ -118,15 +108,13 @@ ${passwordField(form)}<div class="steps">${isEditable ? button({ text: 'Save' })
 const newRow = (type: ChannelType, m: AlertsPage): Html => {
   const { kind } = type
   const form = `new-${kind}`
-  const isOpen = m.fault?.form === 'new' && m.typed?.kind === kind
-  const typed = isOpen ? (m.typed ?? {}) : {}
-  return html`<details class="way" id="${form}"${isOpen ? ' open' : ''}><summary>${glyph('off', 'not set up')}<b>${type.title}</b>
+  return html`<details class="way" id="${form}"><summary>${glyph('off', 'not set up')}<b>${type.title}</b>
 <span>${type.hint}</span><span class="btn">Set up</span></summary>
-${isOpen ? faultOf(m, 'new') : ''}${
+${
   kind === 'push'
     ? deviceForm(m.device, passwordField(form))
-    : html`<form class="fields" method="post" action="${paths.alerts()}">${field({ id: `${form}-name`, name: 'name', label: 'Name', value: typed.name ?? type.title, required: true })}
-${fieldsOf(type, form, typed)}${passwordField(form)}
+    : html`<form class="fields" method="post" action="${paths.alerts()}">${field({ id: `${form}-name`, name: 'name', label: 'Name', value: type.title, required: true })}
+${fieldsOf(type, form, {})}${passwordField(form)}
 <div class="steps">${button({ text: 'Add', kind: 'primary' })}</div></form>`
 }</details>
 `
@@ -137,7 +125,7 @@ const topicsBlock = (m: AlertsPage): Html =>
   block(
     'topics',
     'Notification rules',
-    html`${faultOf(m, 'topics')}<form method="post" action="${paths.alertTopics()}"><div class="scroll"><table class="plain topics">
+    html`<form method="post" action="${paths.alertTopics()}"><div class="scroll"><table class="plain topics">
 <thead><tr><th scope="col">Event</th>${m.channels.map((c) => html`<th scope="col">${shown(c.name)}</th>`)}</tr></thead>
 <tbody>${topics.map(
       (topic) =>
@@ -156,7 +144,7 @@ const answerBlock = (m: AlertsPage): Html =>
     'Reminders',
     html`<dl class="pairs"><div><dt>immediately</dt><dd>the alert; within 30 s if a repair is running</dd></div>
 <div><dt>10 min</dt><dd>first reminder</dd></div><div><dt>30 min</dt><dd>last reminder</dd></div></dl>
-<p class="note">Only critical incidents have reminders. They end when you act on the object or acknowledge the incident.${m.quiet ? ' They are sent in quiet hours too.' : ''}</p>`,
+<p class="note">Only critical incidents have reminders. They end when you act on the object, or leave it alone.${m.quiet ? ' They are sent in quiet hours too.' : ''}</p>`,
   )
 
 const secretHint = ({ example, generate }: ChannelField, isEdited: boolean): string => {
@@ -230,7 +218,7 @@ const quietBlock = (m: AlertsPage): Html =>
   block(
     'quiet-hours',
     'Quiet hours',
-    html`${faultOf(m, 'quiet')}${m.quiet ? quietBar(m.quiet, m) : ''}<form class="fields" method="post" action="${paths.alertQuiet()}">
+    html`${m.quiet ? quietBar(m.quiet, m) : ''}<form class="fields" method="post" action="${paths.alertQuiet()}">
 ${field({ id: 'quiet-from', name: 'from', label: 'From', value: m.quiet ? minuteText(m.quiet.from) : '', hint: 'For example 22:00. Leave empty for no quiet hours.' })}
 ${field({ id: 'quiet-until', name: 'until', label: 'Until', value: m.quiet ? minuteText(m.quiet.until) : '' })}
 <p class="note">Alerts are held until quiet hours end, except for outages and approvals.</p>

@@ -4,7 +4,6 @@ import { paths } from '../../lib/base/urls.ts'
 import type { JudgedApplication } from '../../lib/cluster/applications/types.ts'
 import { button } from '../components/button.ts'
 import { check, type FieldChoice, field } from '../components/field.ts'
-import { glyph } from '../components/icons.ts'
 import { fold } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
@@ -13,8 +12,6 @@ export type SettingsForms = {
   application: JudgedApplication
   /** The other applications of its machine. */
   neighbours: readonly JudgedApplication[]
-  /** What was typed into a form that Jarvis has refused, and why. */
-  refused?: { fault: string; typed: Record<string, string | undefined> } | undefined
 }
 
 const chooseForm = (
@@ -29,12 +26,11 @@ const chooseForm = (
   return html`<form class="app-choice" method="post" action="${paths.appAction(id, verb)}"><div class="field"><label for="app-${verb}">${label}</label><select id="app-${verb}" name="${name}">${options}</select></div>${button({ text })}</form>`
 }
 
-export const settingsForms = ({ application, neighbours, refused }: SettingsForms): Html => {
+export const settingsForms = ({ application, neighbours }: SettingsForms): Html => {
   const { id, name, foundName, address, isHidden = false, parts } = application
-  const { typed = {}, fault } = refused ?? {}
   const own = html`<form method="post" action="${paths.appAction(id, 'settings')}">
-${field({ id: 'app-name', name: 'name', label: 'Name', value: typed.name ?? name, hint: foundName && `Leave it empty for ${shown(foundName)}.` })}
-${field({ id: 'app-address', name: 'address', label: 'Address for Open', value: typed.address ?? address, hint: 'Leave it empty, and Jarvis finds the address.' })}
+${field({ id: 'app-name', name: 'name', label: 'Name', value: name, hint: foundName && `Leave it empty for ${shown(foundName)}.` })}
+${field({ id: 'app-address', name: 'address', label: 'Address for Open', value: address, hint: 'Leave it empty, and Jarvis finds the address.' })}
 ${check({ id: 'app-hidden', name: 'hidden', label: 'Hide it while it works. Jarvis still watches and repairs it.', checked: isHidden })}
 <div class="steps">${button({ text: 'Save' })}</div></form>`
   const others = neighbours.map((one) => ({ value: one.id, text: shown(one.name) }))
@@ -42,9 +38,6 @@ ${check({ id: 'app-hidden', name: 'hidden', label: 'Hide it while it works. Jarv
     value: `${kind}:${name}`,
     text: shown(kind === 'check' ? `The check ${name}` : name),
   }))
-  const mistake = fault
-    ? html`<p class="mistake" role="alert">${glyph('attention')}${fault}</p>`
-    : ''
-  const body = html`<div class="app-settings">${mistake}${own}${chooseForm(id, 'join', 'Make another app a part of this app', others)}${chooseForm(id, 'split', 'Make a part an app of its own', lesser)}</div>`
-  return fold('app-settings', 'Rename, hide, join or split', body, refused !== undefined)
+  const body = html`<div class="app-settings">${own}${chooseForm(id, 'join', 'Make another app a part of this app', others)}${chooseForm(id, 'split', 'Make a part an app of its own', lesser)}</div>`
+  return fold('app-settings', 'Rename, hide, join or split', body)
 }

@@ -19,8 +19,6 @@ import type {
   PbsJob,
 } from '../../lib/cluster/pbs/types.ts'
 import type { Thresholds, ThresholdsOf } from '../../lib/incidents/thresholds.ts'
-import { faultLine } from '../account/login.ts'
-import { head, type PageBody } from '../cluster/page-header.ts'
 import { button } from '../components/button.ts'
 import { glyph, type StateSign } from '../components/icons.ts'
 import { meter } from '../components/meter.ts'
@@ -37,8 +35,6 @@ export type ServersPage = {
   thresholds: ThresholdsOf
   /** The labels of the actions that Jarvis runs on them now. */
   running: readonly string[]
-  /** Why the button that was pressed did not work. */
-  fault?: string | undefined
   /** Whether the viewer may start it, and the token of Jarvis too. */
   mayRun(server: BackupServerState, what: Pick<PbsJob, 'kind' | 'store' | 'namespace'>): boolean
 }
@@ -261,20 +257,12 @@ export const serversFold = (m: ServersPage): Html => {
   const running = m.running.map(
     (label) => html`<p role="status">${glyph('working')} Running: ${shown(label)}.</p>`,
   )
-  const follows =
-    running.length > 0 && !m.fault ? updating('actions', paths.backups(), '#backup-servers') : ''
+  const follows = running.length > 0 ? updating('actions', paths.backups(), '#backup-servers') : ''
   const panels =
     m.servers.length > 0 ? m.servers.map((server) => serverPanel(m, server)) : nonePanel(m.now)
-  const body = html`<div class="servers">${faultLine(m.fault)}${running}${follows}${panels}</div>`
+  const body = html`<div class="servers">${running}${follows}${panels}</div>`
   return fold('backup-servers', 'Backup servers', body, m.servers.length > 0)
 }
-
-/** The answer to a button that was refused. */
-export const serversPage = (m: ServersPage): PageBody => ({
-  title: 'Backups',
-  assets: ['backup-servers.css'],
-  body: html`${head([], { title: 'Backups' })}${serversFold(m)}`,
-})
 
 const serverText = (m: ServersPage, server: BackupServerState): string => {
   const { datastores = [], jobs = [] } = server.reading ?? {}

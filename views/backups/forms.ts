@@ -1,20 +1,11 @@
 /** The parts that the forms of backups and of schedules are made of. */
 import { html } from 'hono/html'
-import { type AppError, errorText } from '../../lib/base/errors.ts'
 import { type BackupAction, paths } from '../../lib/base/urls.ts'
 import { type Button, button } from '../components/button.ts'
 import { check, type FieldChoice } from '../components/field.ts'
 import { glyph, icon } from '../components/icons.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
-
-/** What was typed into the form that was refused, and why. */
-export type RefusedBackupForm = {
-  form: string
-  fault: string
-  typed: Readonly<Record<string, string | undefined>>
-  ticked: { vmid: string[]; skipCheck: string[] }
-}
 
 export const LABELS = {
   everyDays: 'How often',
@@ -26,19 +17,6 @@ export const LABELS = {
   weekly: 'Keep weekly',
   monthly: 'Keep monthly',
 }
-
-/** An error about fields names them as the page does. */
-export const faultText = (error: AppError, labels: Record<string, string> = LABELS): string => {
-  const mistakes = Object.entries(labels).flatMap(([name, label]) =>
-    error.details?.[name] ? `${label}: ${error.details[name]}.` : [],
-  )
-  return mistakes.join(' ') || errorText(error)
-}
-
-export const faultOf = (refused: RefusedBackupForm | undefined, ...forms: string[]): Html | '' =>
-  refused && forms.includes(refused.form)
-    ? html`<p class="mistake" role="alert">${glyph('attention')}${refused.fault}</p>`
-    : ''
 
 export const select = (
   id: string,
@@ -87,11 +65,11 @@ export const skipTicks = (id: string, checks: readonly string[], ticked: string[
   return ticks(id, 'skipCheck', legend, [...new Set(checks)].map(named), ticked)
 }
 
-type ScheduleLine = { sentence: string; form: Html | undefined; isOpen: boolean; below: Html | '' }
+type ScheduleLine = { sentence: string; form: Html | undefined; below: Html | '' }
 
-export const scheduleLine = ({ sentence, form, isOpen, below }: ScheduleLine): Html => {
+export const scheduleLine = ({ sentence, form, below }: ScheduleLine): Html => {
   const words = html`${icon('clock')}<span>${shown(sentence)}</span>`
-  return html`<div class="panel schedule-line">${form ? html`<details${isOpen ? html` open` : ''}><summary class="when-what">${words}<span class="btn">Change</span></summary><div hx-morph-skip>${form}</div></details>` : html`<p class="when-what">${words}</p>`}${below}</div>`
+  return html`<div class="panel schedule-line">${form ? html`<details><summary class="when-what">${words}<span class="btn">Change</span></summary><div hx-morph-skip>${form}</div></details>` : html`<p class="when-what">${words}</p>`}${below}</div>`
 }
 
 export const actionForm = (ref: string, action: BackupAction, b: Button): Html =>

@@ -18,17 +18,7 @@ import { shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
 import { updating } from '../live/updating.ts'
-import {
-  actionForm,
-  backingUp,
-  backUpForm,
-  faultOf,
-  LABELS,
-  named,
-  type RefusedBackupForm,
-  select,
-  skipTicks,
-} from './forms.ts'
+import { actionForm, backingUp, backUpForm, LABELS, named, select, skipTicks } from './forms.ts'
 import {
   nextWords,
   restorableJson,
@@ -73,7 +63,6 @@ export type GuestBackupsPage = Scheduled & {
   checks: readonly string[]
   mayAct: boolean
   isAdmin: boolean
-  refused?: RefusedBackupForm | undefined
 }
 
 /** Columns that a phone leaves out. */
@@ -152,9 +141,7 @@ const submit = (ref: string, action: BackupAction, text: string, kind = ''): Htm
   html`<button class="btn ${kind}" formaction="${paths.backupAction(ref, action)}" data-asks>${text}</button>`
 
 const restoreForm = (m: GuestBackupsPage, found: readonly ListedBackup[]): Html => {
-  const { ref, refused } = m
-  const actions = ['restore', 'test', 'restore-over']
-  const typed = refused && actions.includes(refused.form) ? refused.typed : {}
+  const { ref } = m
   const tellTest = (one: ListedBackup): string | undefined => {
     const { outcome, proof } = testOf(m, one) ?? {}
     return outcome === 'passed' && proof !== 'checks' ? 'its copy started' : outcome
@@ -171,11 +158,10 @@ const restoreForm = (m: GuestBackupsPage, found: readonly ListedBackup[]): Html 
   const good =
     own.find(({ at }) => at === m.restorable?.from) ??
     own.find((one) => one.state !== 'corrupt' && testOf(m, one)?.outcome !== 'failed')
-  const chosen = typed.backup || (good ?? own[0])?.volid
+  const chosen = (good ?? own[0])?.volid
   // A browser would choose the first.
   if (!chosen) choices.unshift({ value: '', text: 'Choose one' })
-  return html`<form method="post" action="${paths.backupAction(ref, 'restore')}" class="backup-form" id="restore-${found.length}" hx-morph-skip>${faultOf(refused, ...actions)}
-${select('restore-backup', 'backup', 'Backup', choices, chosen)}${select('restore-storage', 'storage', 'Storage for the new guest or copy', [{ value: '', text: 'where its disks were' }, ...m.storages.map(named)], typed.storage)}${skipTicks('restore', m.checks, refused?.ticked.skipCheck ?? [])}
+  return html`<form method="post" action="${paths.backupAction(ref, 'restore')}" class="backup-form" id="restore-${found.length}" hx-morph-skip>${select('restore-backup', 'backup', 'Backup', choices, chosen)}${select('restore-storage', 'storage', 'Storage for the new guest or copy', [{ value: '', text: 'where its disks were' }, ...m.storages.map(named)])}${skipTicks('restore', m.checks, [])}
 <div class="steps">${
     // Enter in a field presses the first button, so that is the one that changes nothing.
     m.name === undefined
@@ -185,23 +171,20 @@ ${select('restore-backup', 'backup', 'Backup', choices, chosen)}${select('restor
 <p class="note">A new guest stays stopped, with its network cards disconnected.${m.name === undefined ? '' : ' A restore over the guest needs an approval, and saves its present state first.'}</p></form>`
 }
 
-const pruneForm = ({ ref, refused }: GuestBackupsPage, found: readonly ListedBackup[]): Html => {
-  const typed = refused?.form === 'prune' ? refused.typed : {}
+const pruneForm = ({ ref }: GuestBackupsPage, found: readonly ListedBackup[]): Html => {
   const storages = [...new Set(found.map(({ storage }) => storage))]
-  return html`<form method="post" action="${paths.backupAction(ref, 'prune')}" class="backup-form" hx-morph-skip>${faultOf(refused, 'prune')}
-${select('prune-storage', 'storage', 'Storage', storages.map(named), typed.storage)}${PERIODS.map((name) => field({ id: `prune-${name}`, name, label: LABELS[name], value: typed[name] }))}
+  return html`<form method="post" action="${paths.backupAction(ref, 'prune')}" class="backup-form" hx-morph-skip>${select('prune-storage', 'storage', 'Storage', storages.map(named))}${PERIODS.map((name) => field({ id: `prune-${name}`, name, label: LABELS[name] }))}
 <div class="steps">${button({ text: 'Preview…' })}</div><p class="note">Without a number, the retention of the storage counts. The last good backup always stays.</p></form>`
 }
 
-const jobForm = ({ ref, jobs, refused }: GuestBackupsPage): Html => {
+const jobForm = ({ ref, jobs }: GuestBackupsPage): Html => {
   if (jobs.length === 0)
     return html`<p class="note">No backup job can take it. Create one in Proxmox under Datacenter, Backup.</p>`
   const choices = jobs.map(({ id, schedule, storage = 'local' }) => ({
     value: id,
     text: `${schedule ?? id} to ${storage}`,
   }))
-  return html`<form method="post" action="${paths.backupAction(ref, 'add-to-job')}" class="backup-form">${faultOf(refused, 'add-to-job')}
-${select('backup-job', 'job', 'Backup job', choices)}<div class="steps">${button({ text: 'Add to this job…', kind: 'primary' })}</div></form>`
+  return html`<form method="post" action="${paths.backupAction(ref, 'add-to-job')}" class="backup-form">${select('backup-job', 'job', 'Backup job', choices)}<div class="steps">${button({ text: 'Add to this job…', kind: 'primary' })}</div></form>`
 }
 
 const explainFiles = ({ isAdmin }: GuestBackupsPage, found: readonly ListedBackup[]): Html | '' =>
@@ -235,15 +218,13 @@ export const guestBackupsPage = (m: GuestBackupsPage): PageBody => {
     title: `Backups of ${title}`,
     assets: ['backups.css'],
     body: html`${head([{ text: 'Backups', href: paths.backups() }, { text: title }], { title })}
-${exists ? storedPanel('state', 'State', html`${pairs(factsOf(m))}${faultOf(m.refused, 'find')}${steps}`) : ''}${
-  exists &&
-  mayAct &&
-  (m.state?.uncovered || m.state?.job?.isOff || m.refused?.form === 'add-to-job')
+${exists ? storedPanel('state', 'State', html`${pairs(factsOf(m))}${steps}`) : ''}${
+  exists && mayAct && (m.state?.uncovered || m.state?.job?.isOff)
     ? storedPanel('schedule', 'Schedule', jobForm(m))
     : ''
-}${canUse ? storedPanel('restore', 'Restore', restoreForm(m, found)) : faultOf(m.refused, 'restore', 'test', 'restore-over', 'prune')}${list}${
+}${canUse ? storedPanel('restore', 'Restore', restoreForm(m, found)) : ''}${list}${
   canUse && exists ? storedPanel('prune', 'Prune', pruneForm(m, found)) : ''
-}${m.refused ? '' : updating('backups', paths.guestBackups(ref))}`,
+}${updating('backups', paths.guestBackups(ref))}`,
   }
 }
 

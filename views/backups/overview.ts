@@ -23,7 +23,7 @@ import type { Html } from '../layout.ts'
 import { updating } from '../live/updating.ts'
 import { backupJson } from '../panels/backups.ts'
 import { type DeletedRow, deletedJson, deletedLines, deletedPanel } from './deleted.ts'
-import { actionForm, backingUp, backUpForm, type RefusedBackupForm } from './forms.ts'
+import { actionForm, backingUp, backUpForm } from './forms.ts'
 import { nextWords, restorableJson, type Scheduled, testJson, testWords } from './model.ts'
 import {
   NIGHTS,
@@ -54,7 +54,6 @@ export type BackupsPage = {
   mayAct: boolean
   /** Rows from this one on are on the page. */
   from: number
-  refused?: RefusedBackupForm | undefined
 }
 
 /** The worst first. */
@@ -216,7 +215,7 @@ export const backupsPage = (m: BackupsPage, servers: Html | '' = ''): PageBody =
     title: 'Backups',
     assets: ['backups.css', 'backup-servers.css'],
     body: html`${head([], { title: 'Backups' })}
-${schedulesHtml(m.schedules, m.mayAct, m.refused)}${storedPanel('restorable', 'Can I get it back?', list)}${deletedPanel(m)}${servers}
+${schedulesHtml(m.schedules, m.mayAct)}${storedPanel('restorable', 'Can I get it back?', list)}${deletedPanel(m)}${servers}
 ${updating('backups', `${paths.backups()}?from=${m.from}`, '#restorable')}${formLinks([
   { text: 'text', href: `${paths.backups()}?as=text` },
   { text: 'JSON', href: `${paths.backups()}?as=json` },

@@ -10,11 +10,9 @@ import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import {
   clusterField,
-  faultOf,
   HOURS,
   LABELS,
   named,
-  type RefusedBackupForm,
   scheduleLine,
   select,
   skipTicks,
@@ -41,19 +39,16 @@ const sentenceOf = ({ plan, guests }: SiteSchedule): string => {
   return `${every(plan.everyDays)} from ${HOURS[plan.hour]?.text}, Jarvis tests the newest backup of ${chosen ? someOf(chosen) : 'each guest'}.`
 }
 
-const formOf = (
-  { site, plan, proposedHour, storages, guests, checks }: SiteSchedule,
-  refused?: RefusedBackupForm,
-): Html => {
+const formOf = ({ site, plan, proposedHour, storages, guests, checks }: SiteSchedule): Html => {
   const id = `schedule-${site ?? ''}`
   const { everyDays = 30, hour = proposedHour, storage, vmids = [], skip = [] } = plan ?? {}
-  const values = refused?.typed ?? { everyDays: String(everyDays), hour: String(hour), storage }
-  const ticked = refused?.ticked ?? { vmid: vmids.map(String), skipCheck: skip }
+  const values = { everyDays: String(everyDays), hour: String(hour), storage }
+  const ticked = { vmid: vmids.map(String), skipCheck: skip }
   const periods = [...new Set([1, 7, 14, 30, 90, 180, 365, everyDays])]
     .sort((a, b) => a - b)
     .map((days) => ({ value: String(days), text: every(days) }))
   const end = html`<form method="post" action="${paths.backupSchedule()}">${clusterField(site)}${button({ text: 'End the schedule…', name: 'everyDays', value: '0' })}</form>`
-  return html`<form method="post" action="${paths.backupSchedule()}" class="backup-form">${faultOf(refused, id)}${clusterField(site)}
+  return html`<form method="post" action="${paths.backupSchedule()}" class="backup-form">${clusterField(site)}
 <p class="note">A test restores the newest backup into a copy without network, runs the checks of the guest in it, and deletes it.${plan ? ` This schedule was approved by ${shown(plan.approvedBy)}.` : ''}</p>
 ${select(`${id}-everyDays`, 'everyDays', LABELS.everyDays, periods, values.everyDays)}${select(`${id}-hour`, 'hour', LABELS.hour, HOURS, values.hour)}
 ${select(`${id}-storage`, 'storage', 'Storage for the copies', [{ value: '', text: 'that of each guest' }, ...storages.map(named)], values.storage)}
@@ -61,17 +56,11 @@ ${ticks(id, 'vmid', 'Guests (tick none to test all, also new ones)', guests, tic
 <div class="steps">${button({ text: 'Save schedule…', kind: 'primary' })}</div></form>${plan ? end : ''}`
 }
 
-export const schedulesHtml = (
-  all: readonly SiteSchedule[],
-  mayAct: boolean,
-  refused?: RefusedBackupForm,
-): Html[] =>
+export const schedulesHtml = (all: readonly SiteSchedule[], mayAct: boolean): Html[] =>
   all.map((one) => {
-    const own = refused?.form === `schedule-${one.site ?? ''}` ? refused : undefined
     return scheduleLine({
       sentence: `${all.length > 1 ? `${one.name}: ` : ''}${sentenceOf(one)}`,
-      form: mayAct ? formOf(one, own) : undefined,
-      isOpen: own !== undefined,
+      form: mayAct ? formOf(one) : undefined,
       below: one.whyPaused
         ? html`<p>${glyph('attention')} The schedule is paused. ${shown(one.whyPaused)}</p>`
         : '',

@@ -4,7 +4,6 @@ import { dateTime } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { CertificateKind, HttpsState } from '../../lib/safety/certificates/certificates.ts'
 import { block } from '../account/block.ts'
-import { faultLine } from '../account/login.ts'
 import { type SettingsPart, settingsPart } from '../account/parts.ts'
 import { pairLines, pairs } from '../cluster/page-header.ts'
 import { button } from '../components/button.ts'
@@ -16,8 +15,6 @@ export type HttpsPage = HttpsState & {
   timeZone: string
   /** Where people open the page that trusts the authority: `http://192.168.1.5:4000/trust`. */
   trustUrl: string
-  done?: string | undefined
-  fault?: string | undefined
 }
 
 const kinds: Record<CertificateKind, string> = {
@@ -29,9 +26,9 @@ const kinds: Record<CertificateKind, string> = {
 export const httpsPage = (m: HttpsPage): SettingsPart =>
   settingsPart(
     'https',
-    { done: m.done },
+    {},
     html`<div class="columns aside">
-<div>${block('https', 'HTTPS', html`${faultLine(m.fault)}${state(m)}${problems(m)}${facts(m)}`)}</div>
+<div>${block('https', 'HTTPS', html`${state(m)}${problems(m)}${facts(m)}`)}</div>
 <div>${m.authority ? block('devices', 'Your devices', devices(m)) : ''}</div>
 </div>`,
   )

@@ -34,9 +34,7 @@ export type ConversationPage = {
   /** Null = not known. */
   usd: number | null | undefined
   empty: Html
-  fault?: { text: string; mistake: string } | undefined
   /** A summary was just sent. */
-  isSummarised?: boolean | undefined
 }
 
 /** Seconds after which a page without JavaScript reloads. */
@@ -69,7 +67,7 @@ ${panel({
   action: html`${m.hasOlder ? html`<a href="${paths.conversation(conversation.id, { before: turns[0]?.id })}">older</a>` : ''}${
     isOld ? html` <a href="${href}">newest</a>` : ''
   }`,
-  body: html`${conversationLog({ conversation: conversation.id, turns, empty: m.empty })}${askForm({ action: href, ...m.fault })}`,
+  body: html`${conversationLog({ conversation: conversation.id, turns, empty: m.empty })}${askForm({ action: href })}`,
 })}`,
   }
 }
@@ -80,8 +78,7 @@ const chooseReload = (turns: readonly TurnView[]): number => {
   return states.includes('waiting') ? WAITS_S : 0
 }
 
-const factsOf = ({ conversation, now, tokens, usd, isSummarised }: ConversationPage): string[] => [
-  ...(isSummarised ? ['the summary is on its way'] : []),
+const factsOf = ({ conversation, now, tokens, usd }: ConversationPage): string[] => [
   `last message ${age(conversation.changedAt, now)} ago`,
   ...(tokens ? [`${tokens} tokens`, usd === null ? 'price not known' : dollars(usd)] : []),
 ]

@@ -23,7 +23,6 @@ export type ChatPage = {
   conversations: readonly Conversation[]
   /** Shown when there are none yet. */
   empty: Html
-  fault?: { text: string; mistake: string } | undefined
 }
 
 const frame = { state: 'fresh', limit: Number.POSITIVE_INFINITY } as const
@@ -32,7 +31,7 @@ export const chatPage = (m: ChatPage): PageBody => ({
   title: 'Conversations',
   assets: ['lists.css'],
   body: html`${head([{ text: 'Conversations' }], { title: 'Conversations', facts: [count(m.conversations.length, 'conversation')] })}
-<div class="reading">${panel({ ...frame, id: 'new-conversation', title: 'New conversation', now: m.now, body: askForm({ action: paths.chat(), ...m.fault }) })}
+<div class="reading">${panel({ ...frame, id: 'new-conversation', title: 'New conversation', now: m.now, body: askForm({ action: paths.chat() }) })}
 ${filterForm(paths.chat(), [{ name: 'q', label: 'Search', text: m.q, example: 'adguard backup' }], m.q !== undefined)}
 ${panel({
   ...frame,

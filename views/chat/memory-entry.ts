@@ -8,7 +8,7 @@ import { glyph } from '../components/icons.ts'
 import { panel } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
 import { actionForm, endWords } from './memory.ts'
-import { editForm, type MemoryFormErrors } from './memory-edit.ts'
+import { editForm } from './memory-edit.ts'
 
 export type MemoryEntryPage = {
   now: number
@@ -22,7 +22,6 @@ export type MemoryEntryPage = {
   hasSubject: boolean
   mayBeInvented: boolean
   may: boolean
-  fault?: MemoryFormErrors | undefined
 }
 
 export const memoryEntryPage = (m: MemoryEntryPage): PageBody => {
@@ -64,7 +63,7 @@ ${
           })
         : ''
     }</div>
-<div>${may ? panel({ ...frame, id: 'edit', title: 'Edit', body: editForm(e, m.hasSubject, m.fault) }) : ''}</div>
+<div>${may ? panel({ ...frame, id: 'edit', title: 'Edit', body: editForm(e, m.hasSubject) }) : ''}</div>
 </div>`,
   }
 }

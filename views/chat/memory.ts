@@ -13,7 +13,7 @@ import { glyph } from '../components/icons.ts'
 import { panel, says } from '../components/panel.ts'
 import { domId, shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
-import { type MemoryFormErrors, tellForm } from './memory-edit.ts'
+import { tellForm } from './memory-edit.ts'
 
 export type Shelf = {
   tier: MemoryTier
@@ -40,7 +40,6 @@ export type MemoryPage = {
   titles: Record<MemoryTier, string>
   /** The viewer may change entries: people may, tokens may not. */
   may: boolean
-  fault?: MemoryFormErrors | undefined
 }
 
 export const NOTHING: [string, string] = [
@@ -58,7 +57,7 @@ export const memoryPage = (m: MemoryPage): PageBody => {
 ${m.total > 0 || q || tier ? filterForm(paths.memory(), filtersOf(m), Boolean(q || tier)) : ''}
 <div class="columns aside">
 <div>${m.forgotten.length > 0 ? forgottenPanel(m) : ''}${m.found ? foundPanel(m, m.found) : shelvesOf(m)}</div>
-<div>${m.may ? tellForm(m.fault) : ''}</div>
+<div>${m.may ? tellForm() : ''}</div>
 </div>
 ${formLinks(
   (['md', 'txt', 'json'] as const).map((as) => ({

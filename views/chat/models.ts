@@ -7,7 +7,6 @@ import type { ProviderStatus } from '../../lib/assistant/llm/llm.ts'
 import type { ModelsConfig } from '../../lib/base/config/model-settings.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { block, ending, ownPasswordField } from '../account/block.ts'
-import { faultLine } from '../account/login.ts'
 import { type SettingsPart, settingsPart } from '../account/parts.ts'
 import { button } from '../components/button.ts'
 import { check, field } from '../components/field.ts'
@@ -36,8 +35,6 @@ export type ModelsPage = {
   permissions: ShownPermissions
   typed?: Values
   findings?: ConnectionFinding[]
-  done?: string | undefined
-  fault?: string
 }
 
 const NONE = 'No model is connected. Jarvis understands simple commands and questions without one.'
@@ -45,7 +42,7 @@ const NONE = 'No model is connected. Jarvis understands simple commands and ques
 export const modelsPage = (m: ModelsPage): SettingsPart =>
   settingsPart(
     'models',
-    { done: m.done },
+    {},
     html`<div class="columns aside">
 <div>${block('connect-model', 'Connect a model', html`${presetLinks(m)}${form(m)}`)}${permissionsBlock(m.permissions, m.account)}</div>
 <div>${block('connected-models', 'Connected', connected(m))}${m.fileConsent ? block('file-consent', 'Logs and files', consentForms(m.fileConsent)) : ''}</div>
@@ -90,13 +87,13 @@ const form = (
 <input type="hidden" name="preset" value="${m.preset.name}">
 <p class="note">${m.preset.advice ?? `Your questions and the state of the cluster go to ${m.preset.title}, within your budget. It replaces any other paid provider.`}</p>
 ${inputs(m)}
-${field({ id: 'model-key', name: 'key', label: m.preset.port ? 'API key, if the server needs one' : 'API key', type: 'password', mono: true, autocomplete: 'new-password', hint: 'Saved in the secret store. Leave empty to keep the stored key.' })}
+${field({ id: 'model-key', name: 'key', label: m.preset.port ? 'API key, if the server needs one' : 'API key', type: 'password', mono: true, autocomplete: 'section-model new-password', hint: 'Saved in the secret store. Leave empty to keep the stored key.' })}
 ${filesQuestion(m)}
 ${ownPasswordField('model-password', m.account)}
 <div class="steps">${button({ text: 'Connect', kind: 'primary' })}<button class="btn" formaction="${paths.modelTest()}"
   hx-post="${paths.modelTest()}" hx-select="#model-result > *" hx-target="#model-result" hx-swap="innerHTML" hx-disable="this">Test</button>
 <span class="reason">A test needs no password. ${m.hasFile ? 'Connect writes to the configuration file.' : 'In demo mode, a connection lasts until the next start.'}</span></div>
-<div id="model-result" role="status">${faultLine(m.fault)}${m.findings?.map(findingLine)}</div>
+<div id="model-result" role="status">${m.findings?.map(findingLine)}</div>
 </form>`
 
 const filesQuestion = ({ preset, fileConsent, keepsFilesLocal, typed }: ModelsPage): Html | '' =>

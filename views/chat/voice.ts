@@ -5,8 +5,6 @@ import type { Html } from '../layout.ts'
 
 export type VoiceControls = {
   language: string
-  /** The page comes with spoken words in the field. */
-  isDraftSpoken: boolean
   hasSpeechServer: boolean
   hasTranscriptionServer: boolean
   /** Addresses of the modules. */
@@ -24,5 +22,5 @@ export const voiceControls = (v: VoiceControls): Html =>
 <p id="voice-status" role="status"></p>
 ${v.hasTranscriptionServer ? '' : html`<p id="voice-privacy">Your browser may send what you say to its vendor.</p>`}
 ${needsHttps('The microphone')}
-<input type="hidden" id="voice-spoken" form="ask" name="input" value="${v.isDraftSpoken ? 'spoken' : 'typed'}">
+<input type="hidden" id="voice-spoken" form="ask" name="input" value="typed">
 </div></template>`

@@ -16,7 +16,6 @@ import type { ImportRemark } from '../../lib/cluster/checks/kuma/import.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { button, linkButton } from '../components/button.ts'
 import { check, type FieldChoice, field } from '../components/field.ts'
-import { glyph } from '../components/icons.ts'
 import { panel } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
@@ -28,9 +27,6 @@ export type CheckForm = {
   nodes: readonly FieldChoice[]
   /** Names of the other checks. */
   others: readonly string[]
-  fault?: string | undefined
-  /** By the name of the field. */
-  mistakes?: Readonly<Record<string, string>> | undefined
 }
 
 const LABELS = {
@@ -67,9 +63,6 @@ const LABELS = {
 }
 type Name = keyof typeof LABELS
 
-/** These stand before "Advanced". */
-const BASIC: readonly string[] = ['name', 'type', 'target', 'protocol', 'period', 'schedule']
-
 /** A push check connects to nothing and restarts nothing. */
 export const ASKED_FOR: typeof ONLY_FOR = {
   ...ONLY_FOR,
@@ -80,9 +73,6 @@ export const ASKED_FOR: typeof ONLY_FOR = {
 
 export const storedPanel = (id: string, title: string, body: Html): Html =>
   panel({ id, title, body, state: 'fresh', now: 0, limit: Number.POSITIVE_INFINITY })
-
-const faultLine = (fault: string | undefined): Html | '' =>
-  fault ? html`<p class="mistake" role="alert">${glyph('attention')}${fault}</p>` : ''
 
 /** This is the first choice, so a new check has it. */
 export const BY_PORT: FieldChoice = {
@@ -95,60 +85,44 @@ const plain = (value: string): FieldChoice => ({ value, text: value })
 export const checkForm = (
   action: string,
   text: string,
-  { values, guests, nodes, others, fault, mistakes = {} }: CheckForm,
+  { values, guests, nodes, others }: CheckForm,
 ): Html => {
-  const wrong = Object.entries(LABELS).flatMap(([name, label]) => (mistakes[name] ? label : []))
-  const summary =
-    wrong.length > 0
-      ? `Not saved. Correct ${wrong.length > 1 ? 'these fields' : 'this field'}: ${wrong.join(', ')}.`
-      : fault
-  const errorOf = (name: Name): string | undefined => {
-    const text = mistakes[name]
-    if (text && name === 'guest' && !values.guest)
-      return 'Choose the guest or node of this unit or container.'
-    return text && `${text.charAt(0).toUpperCase()}${text.slice(1)}.`
-  }
   const input = (name: Name, hint?: string) =>
     field({
       id: `check-${name}`,
       name,
       label: LABELS[name],
       hint,
-      error: errorOf(name),
       value: values[name],
       required: name === 'name',
       autocomplete: 'off',
     })
   const lines = (name: Name, hint: string) => {
-    const error = errorOf(name)
-    return html`<div class="field"><label for="check-${name}">${LABELS[name]}</label><textarea class="input mono" id="check-${name}" name="${name}" rows="3" autocomplete="off" spellcheck="false" aria-describedby="check-${name}-hint"${error ? html` aria-invalid="true"` : ''}>${values[name]}</textarea><p class="hint" id="check-${name}-hint">${hint}</p>${error ? html`<p class="mistake">${glyph('attention')}${error}</p>` : ''}</div>`
+    return html`<div class="field"><label for="check-${name}">${LABELS[name]}</label><textarea class="input mono" id="check-${name}" name="${name}" rows="3" autocomplete="off" spellcheck="false" aria-describedby="check-${name}-hint">${values[name]}</textarea><p class="hint" id="check-${name}-hint">${hint}</p></div>`
   }
   const box = (name: keyof CheckDefinition, label: string) =>
     check({ id: `check-${name}`, name, value: 'true', label, checked: values[name] === 'true' })
   const select = (name: Name, given: readonly FieldChoice[]) => {
-    const error = errorOf(name)
     const value = values[name]
     // A guest that is gone must not be dropped by saving.
     const choices =
       !value || given.some((one) => one.value === value) ? given : [...given, plain(value)]
-    return html`<div class="field"><label for="check-${name}">${LABELS[name]}</label><select id="check-${name}" name="${name}"${error ? html` aria-invalid="true" aria-describedby="check-${name}-error"` : ''}>${choices.map(
+    return html`<div class="field"><label for="check-${name}">${LABELS[name]}</label><select id="check-${name}" name="${name}">${choices.map(
       (one) =>
         html`<option value="${one.value}"${one.value === value ? html` selected` : ''}>${shown(one.text)}</option>`,
-    )}</select>${error ? html`<p class="mistake" id="check-${name}-error">${glyph('attention')}${error}</p>` : ''}</div>`
+    )}</select></div>`
   }
   const onlyFor = (name: keyof CheckDefinition, inside: Html) =>
     html`<div data-for="${ASKED_FOR[name]?.join(' ')}">${inside}</div>`
-  const isOpen = Object.keys(mistakes).some((name) => !BASIC.includes(name))
   const none: FieldChoice = { value: '', text: 'none' }
-  return html`<form method="post" action="${action}" class="check-form">${faultLine(summary)}
-${input('name')}${select(
-  'type',
-  checkTypes.map((value) => ({ value, text: typeWords[value] })),
-)}
+  return html`<form method="post" action="${action}" class="check-form">${input('name')}${select(
+    'type',
+    checkTypes.map((value) => ({ value, text: typeWords[value] })),
+  )}
 <div data-for="${WITH_ADDRESS.join(' ')}">${input('target', 'A URL, a host with its port, or the name to look up')}</div>
 ${onlyFor('protocol', select('protocol', [BY_PORT, { value: '', text: 'none: an open port is enough' }, ...protocols.map((value) => ({ value, text: PROTOCOL_WORDS[value] }))]))}
 <div data-for="push">${input('period', 'Such as 5 min or 1 day. Empty: every 60 s')}${input('schedule', 'As in Proxmox, such as mon..fri 02:00')}</div>
-<details${isOpen ? html` open` : ''}><summary>Advanced</summary><div class="check-form">
+<details><summary>Advanced</summary><div class="check-form">
 ${onlyFor('keyword', input('keyword', 'Text that the page must contain'))}
 ${onlyFor('json', input('json', 'Must be true, such as database = "ok"'))}
 ${onlyFor('status', input('status', 'Such as 200-299, 401. Empty: all below 400'))}
@@ -187,7 +161,7 @@ export type Imported = {
   skipped: readonly ImportRemark[]
   differences: readonly ImportRemark[]
 }
-export type NewCheckPage = CheckForm & { imported?: Imported; importFault?: string }
+export type NewCheckPage = CheckForm & { imported?: Imported }
 
 export const newCheckPage = (m: NewCheckPage): PageBody => {
   const title = 'Add checks'
@@ -197,13 +171,12 @@ export const newCheckPage = (m: NewCheckPage): PageBody => {
     title,
     assets: ['checks.css'],
     body: html`${head([{ text: 'Checks', href: paths.services() }, { text: title }], { title })}
-${m.imported || m.importFault ? [kuma, add] : [add, kuma]}`,
+${m.imported ? [kuma, add] : [add, kuma]}`,
   }
 }
 
-const importForm = ({ imported, importFault }: NewCheckPage): Html =>
-  html`${imported ? outcomeOf(imported) : ''}<form method="post" action="${paths.checkImport()}" enctype="multipart/form-data" class="check-form">${faultLine(importFault)}
-<p class="note">Stop Uptime Kuma and choose its <code>data/kuma.db</code>, or a JSON backup of version 1. For a database above 64 MiB, export the monitors: <code>sqlite3 -json kuma.db 'select * from monitor' > monitors.json</code></p>
+const importForm = ({ imported }: NewCheckPage): Html =>
+  html`${imported ? outcomeOf(imported) : ''}<form method="post" action="${paths.checkImport()}" enctype="multipart/form-data" class="check-form"><p class="note">Stop Uptime Kuma and choose its <code>data/kuma.db</code>, or a JSON backup of version 1. For a database above 64 MiB, export the monitors: <code>sqlite3 -json kuma.db 'select * from monitor' > monitors.json</code></p>
 <div class="field"><label for="kuma">File</label><input id="kuma" name="file" type="file" required></div>
 <div class="steps">${button({ text: 'Import' })}</div></form>`
 

@@ -23,7 +23,6 @@ export type ClaudeLoginPage = {
   /** The link to open, while the login waits for its code. */
   link?: string | undefined
   isDemo: boolean
-  mistake?: string | undefined
 }
 
 export const loginPage = (m: ClaudeLoginPage): PageBody => ({
@@ -36,7 +35,7 @@ export const loginPage = (m: ClaudeLoginPage): PageBody => ({
     limit: Number.POSITIVE_INFINITY,
     state: 'fresh',
     body: html`<p class="claude-line">${glyph(...signOf(m))} ${loginText(m)}</p>
-${m.mistake ? html`<p class="mistake" role="alert">${glyph('attention')}${m.mistake}</p>` : ''}${m.link ? codeForm(m, m.link) : beginForm(m)}`,
+${m.link ? codeForm(m, m.link) : beginForm(m)}`,
   })}</div><div>${historyPanel(m)}</div></div>`,
 })
 

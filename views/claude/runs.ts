@@ -49,9 +49,6 @@ export type RunsPage = {
     before?: number | undefined
   }
   isDemo: boolean
-  /** What was typed, and what is wrong with it. */
-  typed?: Readonly<Record<string, string>> | undefined
-  mistake?: string | undefined
   mayAct: boolean
 }
 
@@ -111,32 +108,28 @@ const firstSteps = ({ isDemo }: RunsPage): Html =>
   })
 
 const newForm = (m: RunsPage): Html => {
-  const { targets, typed = {}, chosen } = m
-  const name = typed.environment ?? chosen.environment
+  const { targets, chosen } = m
+  const name = chosen.environment
   const target = targets.find((t) => t.name === name) ?? targets[0]!
   const agents = new Set(targets.map(({ settings }) => agentOf(settings).shortName))
   const hasOtherAgent = targets.some(({ settings }) => agentOf(settings).id !== 'claude')
   const saved = new Map(Object.entries(target.settings.prompts))
-  const prompt = typed.prompt ?? saved.get(chosen.saved ?? '') ?? ''
+  const prompt = saved.get(chosen.saved ?? '') ?? ''
   return html`<form method="post" action="${paths.claude()}" class="claude-new" hx-morph-skip>
-${m.mistake ? html`<p class="mistake" role="alert">${glyph('attention')}${m.mistake}</p>` : ''}
 <div class="field"><label for="environment">Environment</label><select id="environment" name="environment">${targets.map(
     (t) =>
       html`<option value="${t.name}"${t === target ? html` selected` : ''}>${placeOf(t.name, t.settings)}</option>`,
   )}</select></div>
 <div class="field"><label for="prompt">What should ${agents.size > 1 ? 'the agent' : [...agents]} do?</label><textarea id="prompt" name="prompt" class="input" rows="3" required>${prompt}</textarea></div>
 ${savedLinks(target)}${m.isDemo && hasOtherAgent ? html`<p class="note">Demo mode simulates only Claude Code. A task for another agent fails here.</p>` : ''}
-<details${m.mistake ? html` open` : ''}><summary>Limits, model and mode</summary><p class="note">What you leave empty comes from the file of the environment.</p><div class="claude-limits">
-${field({ id: 'budget', name: 'budgetUsd', label: 'Budget (USD)', value: typed.budgetUsd, mono: true })}
-${field({ id: 'turns', name: 'maxTurns', label: 'Max. turns', value: typed.maxTurns, mono: true })}
-${field({ id: 'model', name: 'model', label: 'Model', value: typed.model, mono: true })}
+<details><summary>Limits, model and mode</summary><p class="note">What you leave empty comes from the file of the environment.</p><div class="claude-limits">
+${field({ id: 'budget', name: 'budgetUsd', label: 'Budget (USD)', mono: true })}
+${field({ id: 'turns', name: 'maxTurns', label: 'Max. turns', mono: true })}
+${field({ id: 'model', name: 'model', label: 'Model', mono: true })}
 <div class="field"><label for="claude-mode">Mode</label><select id="claude-mode" name="mode"><option value="">As in the file</option>${Object.entries(
     MODES,
-  ).map(
-    ([mode, text]) =>
-      html`<option value="${mode}"${mode === typed.mode ? html` selected` : ''}>${text}</option>`,
-  )}</select></div></div>
-${check({ id: 'copy', name: 'ownCopy', value: 'yes', label: 'Work in a copy of the repository, on a branch', checked: typed.ownCopy === 'yes' })}</details>
+  ).map(([mode, text]) => html`<option value="${mode}">${text}</option>`)}</select></div></div>
+${check({ id: 'copy', name: 'ownCopy', value: 'yes', label: 'Work in a copy of the repository, on a branch' })}</details>
 ${button({ text: 'Start', kind: 'primary' })}</form>`
 }
 

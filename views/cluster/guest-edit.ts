@@ -1,14 +1,10 @@
-/** The form that edits a guest: on its page, and alone after a mistake. */
+/** The form that edits a guest. */
 import { html } from 'hono/html'
 import { bytes } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { button } from '../components/button.ts'
 import { check, field } from '../components/field.ts'
-import { glyph } from '../components/icons.ts'
-import { panel } from '../components/panel.ts'
-import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
-import { head, type PageBody } from './page-header.ts'
 
 export type GuestEdit = {
   /** With its site: `berlin:303`. */
@@ -18,12 +14,11 @@ export type GuestEdit = {
   disks: readonly { disk: string; size: number }[]
   /** By the names of the fields, also of the hidden ones. */
   values: Readonly<Record<string, string | undefined>>
-  errors?: Readonly<Record<string, string>> | undefined
 }
 
-const editForm = ({ vmid, isContainer, disks, values, errors }: GuestEdit): Html => {
+const editForm = ({ vmid, isContainer, disks, values }: GuestEdit): Html => {
   const input = (name: string, label: string, hint: string) =>
-    field({ id: `edit-${name}`, name, label, hint, value: values[name], error: errors?.[name] })
+    field({ id: `edit-${name}`, name, label, hint, value: values[name] })
   const options = disks.map(
     ({ disk, size }) =>
       html`<option value="${disk}"${disk === values.disk ? ' selected' : ''}>${disk}, ${bytes(size)}</option>`,
@@ -43,22 +38,5 @@ ${check({ id: 'edit-onboot', name: 'onboot', label: 'Start at boot', checked: va
 <div class="steps">${button({ text: 'Apply changes', asks: true })}</div></form>`
 }
 
-const editFrame = (now: number, body: Html): Html =>
-  panel({ id: 'edit', title: 'Edit', state: 'fresh', now, limit: Number.POSITIVE_INFINITY, body })
-
 export const foldedEditForm = (edit: GuestEdit): Html =>
   html`<details id="edit"><summary>Edit cores, memory, disk size, tags or start at boot</summary>${editForm(edit)}</details>`
-
-export const editPage = (edit: GuestEdit, mistake: string, now: number): PageBody => ({
-  title: `Edit ${edit.vmid}`,
-  assets: ['guest.css'],
-  body: html`${head(
-    [
-      { text: 'Guests', href: paths.guests() },
-      { text: edit.vmid, href: paths.guest(edit.vmid) },
-      { text: 'Edit' },
-    ],
-    { title: `Edit ${edit.vmid}`, facts: [] },
-  )}
-<div class="columns aside"><div>${editFrame(now, html`<p class="mistake" role="alert">${glyph('attention')} ${shown(mistake)}</p>${editForm(edit)}`)}</div></div>`,
-})

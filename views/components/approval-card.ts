@@ -124,21 +124,23 @@ export type Closed = {
   until: string
   /** The viewer may open it. */
   may: boolean
+  mayDeny?: boolean | undefined
   /** Why the last attempt failed, and what was typed in it. */
   fault?: { message: string; typed?: string | undefined } | undefined
 }
+
+const leftToOthers = ({ id }: CardFacts, { mayDeny }: Closed): Html =>
+  mayDeny
+    ? html`<p class="note">This waits for an admin, because only that role can approve it.</p><form method="post" action="${paths.approvalDeny(id)}"><button class="btn refuse">Deny</button></form>`
+    : html`<p
+  class="note">Only a person who may act can approve it: logged in with the browser, or on the host with <code>jarvis approvals approve ${id}</code>.</p>`
 
 export const closedCard = (f: CardFacts, c: Closed): Html =>
   html`<section class="approval" id="approval" data-risk="${f.risk}" aria-labelledby="approval-action">
 ${headOf(f, '')}
 ${faultOf(c.fault)}
 ${rowsOf(f)}
-${
-  c.may
-    ? deciding(f, c.fault?.typed)
-    : html`<p
-  class="note">Only a person can approve it: logged in with the browser, or on the host with <code>jarvis approvals approve ${f.id}</code>.</p>`
-}
+${c.may ? deciding(f, c.fault?.typed) : leftToOthers(f, c)}
 ${footOf(f, `. Expires ${c.until}.`)}
 </section>`
 

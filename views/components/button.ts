@@ -1,4 +1,5 @@
 /** Buttons. A disabled button shows its reason; a running action shows since when. */
+import { createHash } from 'node:crypto'
 import { html } from 'hono/html'
 import { age } from '../../lib/base/format.ts'
 import type { Html } from '../layout.ts'
@@ -20,6 +21,10 @@ export type Button = {
   opens?: Html | '' | undefined
   /** Its form may lead to a question or start work, which a dialog then shows in place. Default: its text ends with an ellipsis. */
   asks?: boolean | undefined
+  /** What a button that deletes asks first, such as `Revoke the token ci?`. */
+  confirm?: string | undefined
+  /** The address to which it sends its form, if that is not the form's own. */
+  action?: string | undefined
   /** For readers, where the words alone are not enough: `Restart 303 homeassistant`. */
   label?: string | undefined
 }
@@ -27,14 +32,24 @@ export type Button = {
 const classes = (kind: ButtonKind = 'plain') => (kind === 'plain' ? 'btn' : `btn ${kind}`)
 
 const attributes = (b: Button) =>
-  html`${b.opens}${b.id ? html` id="${b.id}"` : ''}${b.name ? html` name="${b.name}"` : ''}${
+  html`${b.opens}${b.action ? html` formaction="${b.action}"` : ''}${b.id ? html` id="${b.id}"` : ''}${b.name ? html` name="${b.name}"` : ''}${
     b.value === undefined ? '' : html` value="${b.value}"`
   }${b.label ? html` aria-label="${b.label}"` : ''}${(b.asks ?? b.text.endsWith('…')) ? html` data-asks` : ''}`
 
 const words = (b: Button) => html`${b.icon ? icon(b.icon) : ''}${b.text}${b.after ?? ''}`
 
+/** A popover opens without JavaScript. Two objects may have one name, so the id also comes from `action`. */
+const confirming = ({ confirm, ...b }: Button): Html => {
+  const id = `confirm-${createHash('sha1').update(`${confirm} ${b.action} ${b.value}`).digest('hex').slice(0, 10)}`
+  const opener = html`<button class="${classes(b.kind)}" type="button" popovertarget="${id}"${b.label ? html` aria-label="${b.label}"` : ''}>${words(b)}</button>`
+  return html`${opener}<div id="${id}" class="confirm" popover><p><strong>${confirm}</strong></p>${button({ ...b, kind: 'danger', label: undefined })}<button
+  class="btn" type="button" popovertarget="${id}" popovertargetaction="hide">Cancel</button></div>`
+}
+
 export const button = (b: Button): Html =>
-  html`<button class="${classes(b.kind)}"${attributes(b)}>${words(b)}</button>`
+  b.confirm
+    ? confirming(b)
+    : html`<button class="${classes(b.kind)}"${attributes(b)}>${words(b)}</button>`
 
 /** A link that looks like a button. */
 export const linkButton = (b: Button & { href: string }): Html =>

@@ -269,22 +269,20 @@ export type AskForm = {
   action: string
   /** Undefined = a new conversation. */
   conversation?: number | undefined
-  text?: string | undefined
-  mistake?: string | undefined
 }
 
 /** A field that grows. Enter sends where there is a script; the button always does. */
-export const askForm = ({ action, conversation, text, mistake }: AskForm): Html =>
+export const askForm = ({ action, conversation }: AskForm): Html =>
   html`<form id="ask" class="ask" method="post" action="${action}" x-data="ask" x-on:submit.prevent="send">${
     conversation === undefined
       ? ''
       : html`<input type="hidden" name="conversation" value="${conversation}">`
   }<label class="unseen" for="ask-text">Ask a question, or say what to fix</label><textarea class="input"
   id="ask-text" name="text" rows="1" x-ref="field" x-on:input="keep" x-on:keydown.enter="enter"
-  placeholder="Ask a question, or say what to fix" autocomplete="off" required${mistake ? html` aria-invalid="true"` : ''}
-  aria-describedby="ask-why">${text ?? ''}</textarea><kbd aria-hidden="true">/</kbd><button class="btn" aria-label="Send"
+  placeholder="Ask a question, or say what to fix" autocomplete="off" required
+  aria-describedby="ask-why"></textarea><kbd aria-hidden="true">/</kbd><button class="btn" aria-label="Send"
   title="Send">${icon('send')}</button><p class="mistake" id="ask-why" role="alert"
-  x-ref="why">${mistake ? html`${glyph('attention')}${mistake}` : ''}</p></form>
+  x-ref="why"></p></form>
 <div id="conversation-speech" class="unseen" aria-live="polite" x-data="speech" x-on:htmx:after:swap.document.debounce.300ms="speak"></div>`
 
 /** The same as text. It only grows, so that a terminal can follow it. */

@@ -8,7 +8,6 @@ import type { EnvironmentFile } from '../../lib/workspaces/environments/files/en
 import type { RedPart } from '../../lib/workspaces/environments/files/red-parts.ts'
 import type { EnvironmentReading } from '../../lib/workspaces/environments/files/resolve.ts'
 import { block } from '../account/block.ts'
-import { faultLine } from '../account/login.ts'
 import { formLinks } from '../cluster/filters.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { whenOf } from '../cluster/time-range.ts'
@@ -40,8 +39,6 @@ export type FilePage = FileCheck & {
   mayAct: boolean
   /** URL of the editor's script. */
   script: string
-  fault?: string | undefined
-  done?: string | undefined
 }
 
 export const filePage = (m: FilePage): PageBody => {
@@ -60,7 +57,6 @@ export const filePage = (m: FilePage): PageBody => {
       ],
       right: m.plan?.plan && canBuild(m) ? buildForm(m.plan.name) : undefined,
     })}
-${m.done ? html`<p class="done" role="status">${glyph('proven')} ${m.done}</p>` : ''}
 <div class="columns file"><div>${editor(m)}</div>
 <div>${resultBlock(m)}${m.mayAct ? others(name, extendedBy) : ''}</div></div>
 ${formLinks([
@@ -72,11 +68,11 @@ ${formLinks([
 
 const canBuild = ({ mayAct, text, file }: FilePage): boolean => mayAct && text === file.text
 
-const editor = ({ file, text, mayAct, script, fault }: FilePage): Html =>
+const editor = ({ file, text, mayAct, script }: FilePage): Html =>
   block(
     'yaml',
     'File',
-    html`${fault ? faultLine(fault) : ''}<form method="post" action="${paths.environmentFile(file.name)}">
+    html`<form method="post" action="${paths.environmentFile(file.name)}">
 <input type="hidden" name="version" value="${file.version}">
 <label class="unseen" for="text">The text of ${file.name}.yaml</label>
 <textarea id="text" name="text" rows="28" spellcheck="false" autocomplete="off" autocapitalize="off" wrap="off"
@@ -139,7 +135,7 @@ const others = (name: string, extendedBy: readonly string[]): Html => {
       extendedBy.length > 0
         ? html`<p class="note">It cannot be renamed or deleted: ${extendedBy.join(', ')} ${extendedBy.length === 1 ? 'extends' : 'extend'} it.</p>`
         : html`${form('rename', html`${nameField('rename', 'Rename to', name)}${button({ text: 'Rename' })}`)}
-${form('delete', button({ text: 'Delete the file', asks: true, kind: 'danger' }))}`
+${form('delete', button({ text: 'Delete the file', asks: true, kind: 'danger', confirm: `Delete ${shown(name)}.yaml? No environment can be built from it again.` }))}`
     }</div>`,
   )
 }

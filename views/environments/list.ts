@@ -4,7 +4,6 @@ import { paths } from '../../lib/base/urls.ts'
 import type { ClaudeRun } from '../../lib/workspaces/agents/types.ts'
 import type { EnvironmentFile } from '../../lib/workspaces/environments/files/environment-files.ts'
 import { block } from '../account/block.ts'
-import { faultLine } from '../account/login.ts'
 import { runJson } from '../claude/state.ts'
 import { formLinks } from '../cluster/filters.ts'
 import { nothing } from '../cluster/loaded.ts'
@@ -31,9 +30,6 @@ export type EnvironmentsPage = Moment & {
   files: readonly EnvironmentFile[]
   /** The viewer may change files. */
   mayAct: boolean
-  /** What was typed into the form for a new file, and what is wrong with it. */
-  typed?: Readonly<Record<string, string | undefined>> | undefined
-  fault?: string | undefined
 }
 
 export const environmentsPage = (m: EnvironmentsPage): PageBody => ({
@@ -81,21 +77,20 @@ const useOf = ({ mistakes, extendedBy, isAbstract, isUnreviewed }: EnvironmentFi
   return isAbstract ? 'base file' : ''
 }
 
-const newBlock = ({ files, typed = {}, fault }: EnvironmentsPage): Html => {
+const newBlock = ({ files }: EnvironmentsPage): Html => {
   const parents = files.filter((file) => file.mistakes.length === 0)
-  const chosen = typed.extends ?? 'base'
   const text = (name: string, label: string, hint?: string) =>
-    field({ id: `new-${name}`, name, label, value: typed[name] ?? '', hint })
+    field({ id: `new-${name}`, name, label, hint })
   return block(
     'new',
     'New environment',
-    html`${fault ? faultLine(fault) : ''}<form class="fields" method="post" action="${paths.environments()}">
-${field({ id: 'new-name', name: 'name', label: 'Name', value: typed.name ?? '', required: true, mono: true, hint: 'Lowercase letters, digits and hyphens: my-blog' })}
+    html`<form class="fields" method="post" action="${paths.environments()}">
+${field({ id: 'new-name', name: 'name', label: 'Name', required: true, mono: true, hint: 'Lowercase letters, digits and hyphens: my-blog' })}
 <div class="field"><label for="new-extends">Based on</label><select id="new-extends" name="extends">${parents.map(
       ({ name, description }) =>
-        html`<option value="${name}"${name === chosen ? html` selected` : ''}>${name}${description ? `: ${shown(description)}` : ''}</option>`,
-    )}<option value=""${chosen === '' ? html` selected` : ''}>an empty file</option></select></div>
-<details${typed.name === undefined ? '' : html` open`}><summary>Resources</summary><div class="fields">
+        html`<option value="${name}"${name === 'base' ? html` selected` : ''}>${name}${description ? `: ${shown(description)}` : ''}</option>`,
+    )}<option value="">an empty file</option></select></div>
+<details><summary>Resources</summary><div class="fields">
 <p class="note">Empty fields are inherited from the base file.</p>
 ${text('template', 'Template', 'For example debian-13-standard')}${text('cores', 'CPU cores')}${text('memory', 'Memory, MiB')}${text('disk', 'Disk, GiB')}${text('lifetime', 'Lifetime', 'For example 24h or 30d')}
 </div></details>

@@ -1,9 +1,9 @@
 import { html } from 'hono/html'
-import { shown } from '../components/safe-text.ts'
+import { shownLines } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 
 /** A message, in which an address of the manual becomes a link. */
 export const withManualLinks = (message: string): Html =>
-  html`${shown(message)
+  html`${shownLines(message)
     .split(/(?<= )(\/help\/[\w#-]+)/)
     .map((part, i) => (i % 2 === 0 ? part : html`<a href="${part}">the manual</a>`))}`

@@ -5,7 +5,6 @@ import { isNodeRef } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { button, linkButton } from '../components/button.ts'
-import { glyph } from '../components/icons.ts'
 import { panel } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
@@ -29,7 +28,6 @@ export type FileEditor = {
   errors: readonly string[]
   files: readonly string[]
   excerpt?: Excerpt | undefined
-  mistake?: string | undefined
 }
 
 const TITLE = 'Edit a file'
@@ -37,7 +35,7 @@ const WHAT_FOLLOWS =
   'You see the diff before anything is written. If the service does not work with your edit, Jarvis undoes the edit.'
 
 const editForm = (
-  { ref, service, mistake }: FileEditor,
+  { ref, service }: FileEditor,
   { path, from, kept, next, passage, replacement }: Excerpt,
 ): Html => {
   const linkTo = (text: string, line: number): Html =>
@@ -47,7 +45,6 @@ const editForm = (
   )
   // A browser drops the first line break of a text area.
   return html`<form class="files-form editor" method="post" action="${paths.fileEditor(ref)}">${fields}
-${mistake ? html`<p class="mistake" role="alert">${glyph('attention')}${shown(mistake)}</p>` : ''}
 <div class="field"><label for="replacement">${kept ? 'Your version of ' : ''}<code>${shown(path)}</code>${from > 1 ? `, from line ${from}` : ''}</label><textarea class="input" id="replacement" name="replacement" rows="14" wrap="off" spellcheck="false" autocapitalize="off" autocorrect="off" autocomplete="off">
 ${replacement}</textarea></div>
 <p class="note">${passage.includes('⟦') ? 'Text in ⟦double brackets⟧ stands for a password or an invisible character, which stays unless you remove that text. ' : ''}${WHAT_FOLLOWS}</p>

@@ -29,7 +29,7 @@ const noteBlock = (note: KeptNote, { timeZone, incident }: Page): Html => {
   const about = `${shown(note.name)} ${shown(note.says)}`
   return html`<form class="kept-note" method="post" action="${paths.deleteKeptNote(note.id)}"><div><p>${note.text}</p>
 <p class="note">${shown(note.madeBy)}, ${dateTime(note.madeAt, timeZone).slice(0, 10)}: ${note.incident ? html`<a href="${paths.incident(note.incident)}">${about}</a>` : about}</p></div>
-${incident ? html`<input type="hidden" name="incident" value="${incident.id}">` : ''}${button({ text: 'Delete', label: `Delete the note: ${note.text.slice(0, 40)}` })}</form>`
+${incident ? html`<input type="hidden" name="incident" value="${incident.id}">` : ''}${button({ text: 'Delete', label: `Delete the note: ${note.text.slice(0, 40)}`, action: paths.deleteKeptNote(note.id), confirm: 'Delete this note?' })}</form>`
 }
 
 const keepForm = ({ id }: Incident): Html =>

@@ -26,6 +26,7 @@ export type WaitingRow = {
   /** Id of the request, as in URLs. */
   number: number
   risk: Risk
+  isForAdmins: boolean
   /** When it was requested, ISO 8601. */
   iso: string
   source: PendingApproval
@@ -73,6 +74,7 @@ const rowOf = (w: PendingApproval, extra: PanelData): WaitingRow => ({
   until: dateTime(w.expires, extra.timeZone),
   number: w.id,
   risk: w.risk,
+  isForAdmins: w.isForAdmins === true,
   iso: iso(w.since),
   source: w,
 })
@@ -95,7 +97,7 @@ const waitingRow = (r: Drawn<WaitingRow>): Html => {
   const since = html`<time datetime="${r.iso}">${r.since}</time>`
   const asks = html`<span class="asks">Requested by ${named(r.by)}, ${since}</span>`
   const open = paths.approvalOpen(r.number)
-  const decide = html`<form method="post" action="${open}"><button class="btn" data-asks>Review<span class="unseen">: ${r.action}</span></button><button class="btn refuse" formaction="${paths.approvalDeny(r.number)}">Deny<span class="unseen">: ${r.action}</span></button></form>`
+  const decide = html`<form method="post" action="${open}"><button class="btn" data-asks${r.isForAdmins ? html` data-admin` : ''}>Review<span class="unseen">: ${r.action}</span></button><button class="btn refuse" formaction="${paths.approvalDeny(r.number)}">Deny<span class="unseen">: ${r.action}</span></button></form>`
   return html`<div id="${r.id}" class="waiting" data-risk="${r.risk}">${tier}<strong class="name">${name}</strong><span class="effect">${r.effect}</span>${asks}${decide}</div>
 `
 }

@@ -65,6 +65,8 @@ export type PendingApproval = {
   label: string
   tier: TierName
   risk: Risk
+  /** An operator may only deny it. */
+  isForAdmins?: boolean
   /** What is lost, and the expected result. */
   plan?: { title?: unknown; goes?: unknown; expected?: unknown }
   by: string

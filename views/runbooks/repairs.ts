@@ -4,7 +4,7 @@ import type { OwnRunbook } from '../../lib/assistant/runbooks/own-runbooks.ts'
 import { count } from '../../lib/base/format.ts'
 import type { RepairChoice } from '../../lib/base/requester.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { block, faultOf } from '../account/block.ts'
+import { block } from '../account/block.ts'
 import { glyph } from '../components/icons.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
@@ -47,7 +47,6 @@ export type Repairs = {
   /** The name of the repair whose group is open. */
   openRepair?: string | undefined
   dryRun?: RunbookDryRun | undefined
-  fault?: { form: string; text: string } | undefined
 }
 
 export const choiceWords: Record<RepairChoice, string> = {
@@ -123,7 +122,7 @@ export const repairsBlock = (m: Repairs): Html =>
   block(
     'repairs',
     'Repairs',
-    html`${faultOf(m, 'repairs')}<p class="note">Each repair follows the level until you choose for it. "Ask" waits for your approval or your click, and "Never" is not even offered. STOP, protected guests and the exceptions below hold whatever you choose.</p>
+    html`<p class="note">Each repair follows the level until you choose for it. "Ask" waits for your approval or your click, and "Never" is not even offered. STOP, protected guests and the exceptions below hold whatever you choose.</p>
 ${[...GROUPS.map(([title]) => title), OWN].map((title) => group(title, m))}${m.faultyRunbooks.map(faulty)}
 <p class="note"><a href="${paths.activity({ show: 'jobs' })}">Activity</a> lists the repairs that have run. You can also <a href="${paths.manual('reference-repairs')}">write your own</a>.</p>`,
   )

@@ -54,6 +54,7 @@ export type ApprovalPage = {
   rule: string
   until: string
   may: boolean
+  mayDeny?: boolean
   incident?: number | undefined
   /** Set when the request is decided. */
   outcome?: ApprovalOutcome | undefined
@@ -127,13 +128,17 @@ const decidedBy = ({ ended, ...m }: ApprovalPage) =>
   `Decided by ${shown(ended?.by)}${ended?.at === undefined ? '' : ` at ${whenOf(ended.at, m)}`}.`
 
 /** There is no "approve all": each request is opened, read and confirmed. */
-const othersOf = ({ others }: ApprovalPage): Html | '' =>
+const othersOf = ({ others, may }: ApprovalPage): Html | '' =>
   others.length === 0
     ? ''
     : html`<section class="others"><h2>Requested together with</h2><ul>${others.map(
         (o) =>
-          html`<li><a href="${paths.approval(o.id)}">${o.action}</a> <form method="post"
-  action="${paths.approvalOpen(o.id)}"><button class="btn">Review<span class="unseen">: ${o.action}</span></button></form></li>`,
+          html`<li><a href="${paths.approval(o.id)}">${o.action}</a> ${
+            may
+              ? html`<form method="post"
+  action="${paths.approvalOpen(o.id)}"><button class="btn">Review<span class="unseen">: ${o.action}</span></button></form>`
+              : ''
+          }</li>`,
       )}</ul></section>`
 
 export const approvalText = (m: ApprovalPage): string =>

@@ -7,7 +7,7 @@ import { paths } from '../../lib/base/urls.ts'
 import type { GuestException } from '../../lib/safety/exceptions.ts'
 import type { AutomationLevel, LevelRules } from '../../lib/safety/levels.ts'
 import type { SafetyLimits } from '../../lib/safety/limits.ts'
-import { block, faultOf, moment } from '../account/block.ts'
+import { block, moment } from '../account/block.ts'
 import { type SettingsPart, settingsPart } from '../account/parts.ts'
 import { button, linkButton } from '../components/button.ts'
 import { field } from '../components/field.ts'
@@ -41,7 +41,7 @@ export type MachinesForm =
   | 'repairs'
   | 'mend'
 
-export type MachinesPage = Omit<Repairs, 'fault'> & {
+export type MachinesPage = Repairs & {
   now: number
   timeZone: string
   /** The viewer may change it: people may, tokens may not. */
@@ -71,10 +71,6 @@ export type MachinesPage = Omit<Repairs, 'fault'> & {
   tools: readonly string[]
   /** A higher level that was chosen and has to be confirmed. */
   wanted?: AutomationLevel | undefined
-  done?: string | undefined
-  /** The form that was refused, with the errors by field. */
-  fault?: { form: MachinesForm; text: string; details: Record<string, string> } | undefined
-  typed?: Record<string, string> | undefined
 }
 
 export const limitWords: Record<keyof SafetyLimits, string> = {
@@ -90,11 +86,11 @@ export const limitNames = Object.keys(limitWords) as (keyof SafetyLimits)[]
 export const machinesPage = (m: MachinesPage): SettingsPart =>
   settingsPart(
     'machines',
-    { done: m.done },
+    {},
     html`${m.may ? '' : html`<p class="note">Log in to change this. Tokens can only read it.</p>`}
 ${m.breaker ? breakerBlock(m) : ''}${m.wanted === undefined ? '' : agreement(m, m.wanted)}
 ${m.readOnly ? readingBlock(m) : ''}${levelBlock(m)}${awayBlock(m)}${repairsBlock(m)}
-${fold('refinements', 'Exceptions, limits and details', refinementsOf(m), m.done !== undefined || (m.fault !== undefined && m.fault.form !== 'level' && m.fault.form !== 'repairs'))}`,
+${fold('refinements', 'Exceptions, limits and details', refinementsOf(m))}`,
   )
 
 const refinementsOf = (m: MachinesPage): Html =>
@@ -157,7 +153,7 @@ const readingBlock = (m: MachinesPage) =>
   block(
     'reading',
     'Read-only mode',
-    html`${faultOf(m, 'reading')}<p>${
+    html`<p>${
       m.readOnly
         ? html`${glyph('attention')} On: nobody can change anything,
 including you.`
@@ -176,7 +172,7 @@ const nightBlock = (m: MachinesPage) =>
   block(
     'night',
     'Night hours',
-    html`${faultOf(m, 'night')}<p>${
+    html`<p>${
       m.night
         ? `${nightWords(m.night)}: at level 4, Jarvis makes only the repairs of level 3 without asking.`
         : 'None: at level 4, Jarvis acts at any hour.'
@@ -208,7 +204,7 @@ const limitsBlock = (m: MachinesPage) =>
   block(
     'limits',
     'Limits per hour',
-    html`${faultOf(m, 'limits')}<form class="limits" method="post"
+    html`<form class="limits" method="post"
   action="${paths.machinesAction('limits')}"><fieldset${m.may ? '' : html` disabled`}><legend class="unseen">Limits</legend>
 ${limitNames.map((name) =>
   field({
@@ -218,9 +214,8 @@ ${limitNames.map((name) =>
     type: 'number',
     mono: true,
     required: true,
-    value: m.typed?.[name] ?? String(m.limits[name]),
+    value: String(m.limits[name]),
     hint: m.limits[name] === m.usual[name] ? undefined : `${m.usual[name]} is the default.`,
-    error: m.fault?.form === 'limits' ? m.fault.details[name] : undefined,
   }),
 )}</fieldset>
 ${m.may ? html`<div class="steps">${button({ text: 'Save' })}<span class="reason">0 allows none. Your own actions do not count.</span></div>` : ''}

@@ -4,7 +4,7 @@ import { html } from 'hono/html'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Allowance, GuestException } from '../../lib/safety/exceptions.ts'
-import { block, ending, faultOf } from '../account/block.ts'
+import { block, ending } from '../account/block.ts'
 import { button } from '../components/button.ts'
 import { field } from '../components/field.ts'
 import { shown } from '../components/safe-text.ts'
@@ -27,7 +27,7 @@ export const exceptionsBlock = (m: MachinesPage): Html =>
   block(
     'exceptions',
     'Exceptions',
-    html`${faultOf(m, 'exceptions')}<p class="note">From level 2 on, exceptions override the level. A protected guest still needs your approval for everything but a start.</p>
+    html`<p class="note">From level 2 on, exceptions override the level. A protected guest still needs your approval for everything but a start.</p>
 ${m.exceptions.length === 0 ? html`<p class="empty">None. The level applies to every guest.</p>` : table(m)}
 ${m.may && m.guests.length > 0 ? form(m) : ''}`,
   )
@@ -41,12 +41,9 @@ const table = (m: MachinesPage) => html`<table class="plain long">
 })}</tbody></table>`
 
 const form = (m: MachinesPage) => {
-  const fault = m.fault?.form === 'exceptions' ? m.fault : undefined
-  const typed = (fault && m.typed) || {}
   const select = (name: string, label: string, choices: [value: string, text: string][]) =>
     html`<div class="field"><label for="exception-${name}">${label}</label><select id="exception-${name}" name="${name}">${choices.map(
-      ([value, text]) =>
-        html`<option value="${value}"${value === typed[name] ? html` selected` : ''}>${text}</option>`,
+      ([value, text]) => html`<option value="${value}">${text}</option>`,
     )}</select></div>`
   const guests = m.guests.map((g): [string, string] => [
     guestRef(g),
@@ -55,6 +52,6 @@ const form = (m: MachinesPage) => {
   return html`<form class="new-exception" method="post" action="${paths.machinesAction('exceptions')}">
 ${select('vmid', 'For', guests)}${select('allows', 'Jarvis', Object.entries(allowanceWords))}
 ${hourField('exception-from', 'from', 'From', undefined)}${hourField('exception-until', 'until', 'Until', undefined)}
-${field({ id: 'exception-why', name: 'why', label: 'Reason', value: typed.why, required: true, error: fault?.details.why })}
+${field({ id: 'exception-why', name: 'why', label: 'Reason', required: true })}
 ${button({ text: 'Add exception' })}</form>`
 }

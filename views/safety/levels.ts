@@ -2,7 +2,7 @@
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
 import type { AutomationLevel, LevelRules } from '../../lib/safety/levels.ts'
-import { block, faultOf } from '../account/block.ts'
+import { block } from '../account/block.ts'
 import { pairs } from '../cluster/page-header.ts'
 import { button } from '../components/button.ts'
 import { type Icon, icon } from '../components/icons.ts'
@@ -34,7 +34,7 @@ export const levelBlock = (m: MachinesPage): Html =>
   block(
     'level',
     'What may Jarvis do by itself?',
-    html`${faultOf(m, 'level')}<p
+    html`<p
   class="note">This applies to repairs, the chat, MCP and scripts, not to your own clicks. Whatever can lose data always needs your approval.</p>
 <form class="levels" method="post" action="${paths.machinesAction('level')}">
 ${levelCards(m, true)}${fold('more-levels', 'More than repairs', levelCards(m, false), Math.max(m.level, m.wanted ?? 0) > LAST_USUAL)}

@@ -5,7 +5,7 @@ import { count } from '../../lib/base/format.ts'
 import { isKeyOf } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Edge, ProtectedObject, ProtectionSource } from '../../lib/safety/dependencies.ts'
-import { block, faultOf } from '../account/block.ts'
+import { block } from '../account/block.ts'
 import { type SettingsPart, settingsPart } from '../account/parts.ts'
 import { button } from '../components/button.ts'
 import { field } from '../components/field.ts'
@@ -32,9 +32,6 @@ export type ProtectionPage = {
   self: { sentence: string; isKnown: boolean }
   marked: Readonly<Record<string, string>>
   unmarked: readonly string[]
-  done?: string | undefined
-  fault?: { form: 'mark' | 'unmark'; text: string; details: Record<string, string> } | undefined
-  typed?: Record<string, string> | undefined
 }
 
 /** `fixed`: why the operator cannot take the protection away; undefined = possible. */
@@ -53,11 +50,11 @@ export const sourceWords: Record<ProtectionSource, string> = {
 export const protectionPage = (m: ProtectionPage): SettingsPart =>
   settingsPart(
     'protection',
-    { done: m.done },
-    html`${faultOf(m, 'unmark')}${m.known ? graphPanel(m, m.known) : unknownBlock(m)}
+    {},
+    html`${m.known ? graphPanel(m, m.known) : unknownBlock(m)}
 <div class="columns aside">
 <div>${m.known ? tableBlock(m, m.known.protectedObjects) : marksBlock(m)}</div>
-<div>${m.may ? markBlock(m) : ''}${m.unmarked.length > 0 ? unmarkedBlock(m) : ''}</div>
+<div>${m.may ? markBlock() : ''}${m.unmarked.length > 0 ? unmarkedBlock(m) : ''}</div>
 </div>`,
   )
 
@@ -191,22 +188,16 @@ const kinds = {
   storage: 'storage, by its name',
 }
 
-const markBlock = (m: ProtectionPage) => {
-  const isMine = m.fault?.form === 'mark'
-  const typed = m.typed ?? {}
-  const wrong = (name: string) => (isMine ? m.fault?.details[name] : undefined)
+const markBlock = () => {
   return block(
     'protect',
     'Protect an object',
-    html`${faultOf(m, 'mark')}<form class="fields" method="post" action="${paths.protectionAction('mark')}">
+    html`<form class="fields" method="post" action="${paths.protectionAction('mark')}">
 <div class="field"><label for="mark-kind">Kind</label><select id="mark-kind" name="kind">${Object.entries(
       kinds,
-    ).map(
-      ([kind, text]) =>
-        html`<option value="${kind}"${kind === typed.kind ? html` selected` : ''}>${text}</option>`,
-    )}</select></div>
-${field({ id: 'mark-id', name: 'id', label: 'ID or name', mono: true, required: true, value: typed.id, hint: '303, pve or tank', error: wrong('id') })}
-${field({ id: 'mark-why', name: 'why', label: 'Reason', required: true, value: typed.why, hint: 'Shown when a change needs approval.', error: wrong('why') })}
+    ).map(([kind, text]) => html`<option value="${kind}">${text}</option>`)}</select></div>
+${field({ id: 'mark-id', name: 'id', label: 'ID or name', mono: true, required: true, hint: '303, pve or tank' })}
+${field({ id: 'mark-why', name: 'why', label: 'Reason', required: true, hint: 'Shown when a change needs approval.' })}
 <div class="steps">${button({ text: 'Protect' })}<span class="reason">Every change that could interrupt it will need approval.</span></div>
 </form>`,
   )

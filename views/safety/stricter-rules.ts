@@ -2,7 +2,7 @@
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
 import type { Override } from '../../lib/safety/tiers.ts'
-import { block, ending, faultOf } from '../account/block.ts'
+import { block, ending } from '../account/block.ts'
 import { type TierName, tierBadge, tierLabels } from '../components/badge.ts'
 import { button } from '../components/button.ts'
 import { field } from '../components/field.ts'
@@ -27,7 +27,7 @@ export const overridesBlock = (m: MachinesPage): Html =>
   block(
     'raises',
     'Stricter rules',
-    html`${faultOf(m, 'raises')}<p class="note">They apply to you as well: a high-risk action needs your confirmation, and a forbidden one is possible only in a terminal.</p>
+    html`<p class="note">They apply to you as well: a high-risk action needs your confirmation, and a forbidden one is possible only in a terminal.</p>
 ${m.overrides.length === 0 ? html`<p class="empty">None. The default tiers apply.</p>` : table(m)}
 ${m.may ? form(m) : ''}`,
   )
@@ -44,30 +44,25 @@ ${m.overrides.map(
 </table>`
 
 const form = (m: MachinesPage) => {
-  const isMine = m.fault?.form === 'raises'
-  const typed = (isMine && m.typed) || {}
-  const wrong = (name: string) => (isMine ? m.fault?.details[name] : undefined)
-  return html`<details class="add"${isMine ? html` open` : ''}><summary>Add a rule</summary><form class="fields"
+  return html`<details class="add"><summary>Add a rule</summary><form class="fields"
   method="post" action="${paths.machinesAction('raises')}">
 <div class="field"><label for="override-tool">Tool</label><select id="override-tool" name="tool"><option
-  value="">every change</option>${m.tools.map((name) => html`<option${name === typed.tool ? html` selected` : ''}>${name}</option>`)}</select></div>
+  value="">every change</option>${m.tools.map((name) => html`<option>${name}</option>`)}</select></div>
 ${field({
   id: 'override-target',
   name: 'target',
   label: 'Target',
   mono: true,
-  value: typed.target,
   hint: 'guest/303, node/pve, storage/tank; empty = all',
-  error: wrong('target'),
 })}
 <div class="hours">${hourField('override-from', 'from', 'From', undefined)}${hourField('override-until', 'until', 'Until', undefined)}</div>
 <div class="field"><label for="override-tier">Tier</label><select id="override-tier" name="tier">${Object.entries(
     tiers,
   ).map(
     ([tier, words]) => html`<option
-  value="${tier}"${tier === (typed.tier ?? 'RED') ? html` selected` : ''}>${tierLabels[tier as TierName]}: ${words}</option>`,
+  value="${tier}"${tier === 'RED' ? html` selected` : ''}>${tierLabels[tier as TierName]}: ${words}</option>`,
   )}</select></div>
-${field({ id: 'override-why', name: 'why', label: 'Reason', value: typed.why, required: true, error: wrong('why') })}
+${field({ id: 'override-why', name: 'why', label: 'Reason', required: true })}
 <div class="steps">${button({ text: 'Add rule' })}</div>
 </form></details>`
 }

@@ -2,7 +2,6 @@
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
 import { block } from '../account/block.ts'
-import { faultLine } from '../account/login.ts'
 import { type SettingsPart, settingsPart } from '../account/parts.ts'
 import { button, linkButton } from '../components/button.ts'
 import { field } from '../components/field.ts'
@@ -22,15 +21,13 @@ export type SitesPage = {
   sites: SiteRow[]
   /** Why sites cannot be changed here. */
   locked?: string | undefined
-  fault?: string | undefined
 }
 
 export const sitesPage = (m: SitesPage): SettingsPart =>
   settingsPart(
     'sites',
     {},
-    html`${faultLine(m.fault)}
-<div class="columns aside">
+    html`<div class="columns aside">
 <div>${m.sites.map((site) => siteBlock(site, m))}${m.sites.length > 0 ? links : ''}</div>
 <div>${block('add-site', 'Add a site', m.locked ? html`<p class="note">${m.locked}</p>` : addForm)}</div>
 </div>`,

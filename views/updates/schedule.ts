@@ -3,7 +3,6 @@ import { html } from 'hono/html'
 import type { SiteId } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ScheduleReport, UpdateSchedule } from '../../lib/jobs/updates/schedule/store.ts'
-import { faultLine } from '../account/login.ts'
 import { clusterField, HOURS, scheduleLine, select } from '../backups/forms.ts'
 import { button } from '../components/button.ts'
 import { check, field } from '../components/field.ts'
@@ -65,14 +64,8 @@ const typedOf = (schedule: UpdateSchedule | undefined): Typed => ({
   reboot: schedule?.reboot ? 'yes' : undefined,
 })
 
-export type RefusedSchedule = { fault: string; typed: Typed }
-
-const formOf = (
-  site: SiteId,
-  { schedule, tags }: ScheduleState,
-  refused?: RefusedSchedule,
-): Html => {
-  const values = refused?.typed ?? typedOf(schedule)
+const formOf = (site: SiteId, { schedule, tags }: ScheduleState): Html => {
+  const values = typedOf(schedule)
   const id = (name: string) => `schedule-${site ?? ''}-${name}`
   const number = (name: 'hours' | 'waitDays' | 'probationHours', hint: string) =>
     field({ id: id(name), name, label: SCHEDULE_LABELS[name], hint, value: values[name] })
@@ -85,7 +78,7 @@ const formOf = (
   ]
   const cluster = clusterField(site)
   const end = html`<form method="post" action="${paths.updatesOf('schedule')}">${cluster}${button({ text: 'End the schedule…', name: 'day', value: 'off' })}</form>`
-  return html`<form method="post" action="${paths.updatesOf('schedule')}" class="backup-form">${faultLine(refused?.fault)}${cluster}
+  return html`<form method="post" action="${paths.updatesOf('schedule')}" class="backup-form">${cluster}
 ${select(id('tag'), 'tag', SCHEDULE_LABELS.tag, guests, values.tag)}${select(id('packages'), 'packages', SCHEDULE_LABELS.packages, PACKAGE_CHOICES, values.packages)}
 ${select(id('day'), 'day', SCHEDULE_LABELS.day, DAY_CHOICES, values.day)}${select(id('hour'), 'hour', `${SCHEDULE_LABELS.hour} (after your backup jobs)`, HOURS, values.hour)}
 ${number('hours', 'No update begins later')}${number('waitDays', 'So that others find a bad version first')}
@@ -103,12 +96,7 @@ const stateWords = ({ whyPaused, isRunning, next }: ScheduleState): string => {
 const lackingLines = ({ lacking }: ScheduleState): string[] =>
   lacking.map(({ vmid, name, lack }) => `${vmid} ${shown(name, '')}: ${shown(lack)}.`)
 
-export const scheduleHtml = (
-  site: SiteId,
-  state: ScheduleState,
-  mayAct: boolean,
-  refused?: RefusedSchedule,
-): Html => {
+export const scheduleHtml = (site: SiteId, state: ScheduleState, mayAct: boolean): Html => {
   const { sentence, words, whyPaused, isRunning, last } = state
   const lacking = lackingLines(state)
   const sign = whyPaused ? glyph('attention') : isRunning ? glyph('working') : ''
@@ -122,8 +110,7 @@ export const scheduleHtml = (
   return scheduleLine({
     // Without the form, the other bounds would be shown nowhere.
     sentence: `${site ? `${site}: ` : ''}${mayAct ? sentence : words}`,
-    form: mayAct ? formOf(site, state, refused) : undefined,
-    isOpen: refused !== undefined,
+    form: mayAct ? formOf(site, state) : undefined,
     below,
   })
 }

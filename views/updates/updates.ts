@@ -6,7 +6,6 @@ import { refIn, type SiteId } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Kernel } from '../../lib/cluster/probes/commands/kernel.ts'
 import type { Package } from '../../lib/jobs/updates/packages.ts'
-import { faultLine } from '../account/login.ts'
 import { clusterField } from '../backups/forms.ts'
 import { formLinks } from '../cluster/filters.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
@@ -28,13 +27,7 @@ import { type LeftOut, leftoverLines, leftoversJson } from './leftovers.ts'
 import { listHtml } from './list.ts'
 import { ownGuestHtml } from './own-guest.ts'
 import { type ProbationRow, probationJson, probationLines, probationsPanel } from './probations.ts'
-import {
-  type RefusedSchedule,
-  type ScheduleState,
-  scheduleHtml,
-  scheduleJson,
-  scheduleLines,
-} from './schedule.ts'
+import { type ScheduleState, scheduleHtml, scheduleJson, scheduleLines } from './schedule.ts'
 import {
   anchorOf,
   guestPager,
@@ -70,14 +63,6 @@ export type GuestUpdateRow = Row &
 type KernelState = Kernel & { needsReboot: boolean }
 export type NodeUpdateRow = Row & { security: number | undefined; kernel: KernelState | undefined }
 
-/** A form that was refused. `ticked` has `name=value` of its checkboxes. */
-export type RefusedUpdateForm = {
-  site: SiteId
-  form: UpdateFormName
-  fault: string
-  ticked: string[]
-}
-
 export type SiteUpdates = {
   site: SiteId
   hasSsh: boolean
@@ -99,8 +84,6 @@ export type UpdatesPage = UpdateSelectionView & {
   /** What to try in demo mode. */
   hint?: string | undefined
   sites: SiteUpdates[]
-  refused?: RefusedUpdateForm | undefined
-  refusedSchedule?: (RefusedSchedule & { site: SiteId }) | undefined
 }
 
 const figure = <R>(head: string, of: (row: R) => number | undefined): Column<R> => ({
@@ -141,19 +124,17 @@ const canStart = ({ mayAct }: UpdatesPage, { hasSsh, running }: SiteUpdates): bo
   mayAct && hasSsh && !running
 
 const checkboxIn =
-  ({ refused }: UpdatesPage, site: SiteId) =>
+  (site: SiteId) =>
   (name: string, value: string | number, label: string, isTicked = false): Html =>
     check({
       ...{ id: `${name}-${refIn(site, value)}`, name, value: `${value}`, label },
-      checked:
-        isTicked ||
-        (refused?.site === site && refused?.ticked.includes(`${name}=${value}`) === true),
+      checked: isTicked,
     })
 
 const tablesOf = (m: UpdatesPage, one: SiteUpdates) => {
   const all = m.all?.site === one.site ? m.all?.form : undefined
   const choice = (name: string, value: string | number, label: string, isTicked: boolean) =>
-    canStart(m, one) ? checkboxIn(m, one.site)(name, value, label, isTicked) : label
+    canStart(m, one) ? checkboxIn(one.site)(name, value, label, isTicked) : label
   const labelOf = ({ vmid, name }: GuestUpdateRow) => `${vmid} ${shown(name, '')}`
   return {
     guests: createTable<GuestUpdateRow>({
@@ -193,9 +174,9 @@ const tablesOf = (m: UpdatesPage, one: SiteUpdates) => {
 const selectionForms = (m: UpdatesPage, one: SiteUpdates): Html => {
   const { site, guests, nodes } = one
   const tables = tablesOf(m, one)
-  const checkbox = checkboxIn(m, site)
+  const checkbox = checkboxIn(site)
   const onPage = guestsOnPage(guests, m).rows
-  const asked = m.refused ?? m.all ?? (m.page ? { site, form: 'guests' } : undefined)
+  const asked = m.all ?? (m.page ? { site, form: 'guests' } : undefined)
   const form = (what: UpdateFormName, purpose: string, table: Html, controls: Html): Html =>
     html`<details class="updates-${what}" id="${anchorOf(site, what)}"${asked?.site === site && asked?.form === what ? html` open` : ''}><summary>All ${what}${canStart(m, one) ? `: ${purpose}` : ''}</summary>${
       canStart(m, one)
@@ -221,18 +202,11 @@ const selectionForms = (m: UpdatesPage, one: SiteUpdates): Html => {
   )}${known.length > 0 ? html`<details><summary>All applications and Docker images</summary><p class="report">${known.join('\n')}</p></details>` : ''}`
 }
 
-/** The lines below the first are commands for the owner. */
-const refusalHtml = (fault = ''): Html => {
-  const [reason, ...commands] = fault.split('\n')
-  return html`${faultLine(reason)}${commands.length > 0 ? html`<pre class="by-hand">${commands.join('\n')}</pre>` : ''}`
-}
-
 const siteBlocks = (m: UpdatesPage, one: SiteUpdates): Html => {
   const { site, hasSsh, running, unseen } = one
   const { now, from = 0 } = m
   const entries = entriesOf(one, now)
   const waiting = entries.filter(({ state }) => state === 'waits' || state === 'manual')
-  const refusedSchedule = m.refusedSchedule?.site === site ? m.refusedSchedule : undefined
   const recent = probationsPanel(one.probations, now, m.mayAct)
   const isUrgent = one.probations.some(({ state }) => state === 'suspected')
   const list = panel({
@@ -244,11 +218,11 @@ const siteBlocks = (m: UpdatesPage, one: SiteUpdates): Html => {
     limit: Infinity,
     body: html`${listHtml(entries, { site, now, from, canStart: canStart(m, one) })}${unseen.length > 0 ? html`<p class="note unlisted">Jarvis cannot ask what is off or unreachable: ${shown(someOf(unseen, 5))}.</p>` : ''}${one.guests.filter(({ hasJarvis }) => hasJarvis).map((guest) => ownGuestHtml(site, guest))}${selectionForms(m, one)}`,
   })
-  return html`${refusalHtml(m.refused?.fault)}${hasSsh ? '' : html`<p class="note">Updates need SSH. <a href="${paths.sshSettings()}">Connect SSH</a></p>`}${
+  return html`${hasSsh ? '' : html`<p class="note">Updates need SSH. <a href="${paths.sshSettings()}">Connect SSH</a></p>`}${
     running
       ? html`<p role="status">${glyph('working')} <a href="${paths.job(running.id)}">${shown(running.title)}</a> is running. The next can start after it.</p>`
       : ''
-  }<div class="updates">${scheduleHtml(site, one.schedule, m.mayAct && hasSsh, refusedSchedule)}${isUrgent ? [recent, list] : [list, recent]}${holdsPanel(one.holds, now, m.mayAct)}</div>`
+  }<div class="updates">${scheduleHtml(site, one.schedule, m.mayAct && hasSsh)}${isUrgent ? [recent, list] : [list, recent]}${holdsPanel(one.holds, now, m.mayAct)}</div>`
 }
 
 const here = ({ chosenSite, page, from }: UpdatesPage): string =>
@@ -262,12 +236,10 @@ export const updatesPage = (
   body: html`${head([], { title: 'Updates', facts: ['A guest is rolled back if its update breaks a service.'] })}
 ${m.hint ? html`<p class="demo-hint"><strong>Try it.</strong> ${m.hint}</p>` : ''}${m.isCounting ? html`<p role="status">${glyph('working')} Packages are still being counted. <a href="${here(m)}">Reload</a></p>` : ''}${m.asksForConsent ? consentQuestion() : ''}${m.sites.map((site) => siteBlocks(m, site))}
 ${m.versions ?? ''}
-${!m.refused && !m.refusedSchedule && m.sites.some(({ running }) => running) ? updating('incidents', here(m)) : ''}${formLinks(
-  [
-    { text: 'text', href: `${paths.updates()}?as=text` },
-    { text: 'JSON', href: `${paths.updates()}?as=json` },
-  ],
-)}`,
+${m.sites.some(({ running }) => running) ? updating('incidents', here(m)) : ''}${formLinks([
+  { text: 'text', href: `${paths.updates()}?as=text` },
+  { text: 'JSON', href: `${paths.updates()}?as=json` },
+])}`,
 })
 
 export const updatesText = (m: UpdatesPage): string =>

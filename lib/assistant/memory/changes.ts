@@ -86,7 +86,10 @@ export const createChanges = ({ db, store, now, onDeleted }: Options) => {
         : old
       const mistakes = findErrors({ about, key })
       if (hasSubject && Object.keys(mistakes).length > 0)
-        throw new AppError('invalid', 'The memory entry is invalid.', { details: mistakes })
+        throw new AppError('invalid', 'The memory entry is invalid.', {
+          details: mistakes,
+          code: 'wrong-fields',
+        })
       const holder = about && key ? store.findByKey(old.tier, about, key) : undefined
       if (holder && holder.id !== id)
         throw new AppError('conflict', `There is already an entry for ${key} of ${about}.`, {

@@ -60,7 +60,10 @@ export const validateEntry = (e: NewEntry) => {
   const key = e.tainted ? undefined : e.key || undefined
   Object.assign(errors, findErrors({ about, key }))
   if (Object.keys(errors).length > 0)
-    throw new AppError('invalid', 'The memory entry is invalid.', { details: errors })
+    throw new AppError('invalid', 'The memory entry is invalid.', {
+      details: errors,
+      code: 'wrong-fields',
+    })
   return {
     text: cleanText(e.text),
     about,

@@ -1,6 +1,5 @@
 /** Changes what is asked for after the password: an authenticator app, a passkey, recovery codes. */
 import * as z from 'zod'
-import { errorText } from '../../../lib/base/errors.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import { qrCode } from '../../../lib/safety/accounts/factors/qr-code.ts'
 import { appLink, base32 } from '../../../lib/safety/accounts/factors/totp.ts'
@@ -20,10 +19,11 @@ import {
   sendUndeclaredJson,
 } from '../../http/respond.ts'
 import { route } from '../../http/route.ts'
+import { asOwnPassword } from '../demand-password.ts'
 import { done as doneSchema } from '../schemas.ts'
 import { forgetStep, keepStep, stepIn } from './finish-login.ts'
 import * as schemas from './schemas.ts'
-import { againAt, doneAs, own, ownerIn } from './settings.ts'
+import { doneAs, doneMessages, own, ownerIn } from './settings.ts'
 
 export const enterPassword = route(
   {
@@ -38,15 +38,14 @@ export const enterPassword = route(
       }),
     response: doneSchema,
     outcomes: { 401: 'The password is wrong.', 429: 'Too many tries.' },
-    again: againAt('password'),
   },
   async ({ c, caller, body: { password }, done }, app) => {
     const { account, session } = ownerIn(c, app)
     const proof = { name: account.name, password, from: caller.from }
     const entered = await known(app.auth.recentPasswords.enter(session, proof))
-    if (!entered.error) return done(...doneAs())
+    if (!entered.error) return done(...doneAs('password'))
     record(c, app, 'password.check', 'refused')
-    throw entered.error
+    throw asOwnPassword(entered.error, 'password')
   },
 )
 
@@ -61,7 +60,6 @@ export const changeApp = route(
     summary: 'Begins to set up an authenticator app, or removes it.',
     body: ask,
     response: doneSchema,
-    again: againAt('second'),
   },
   ({ c, body, done }, app) => {
     const owner = ownerIn(c, app)
@@ -89,7 +87,7 @@ export const showApp = route(
 )
 
 /** Undefined if no app is being set up. */
-const appForm = async (c: Ctx, app: AppContext, fault?: string) => {
+const appForm = async (c: Ctx, app: AppContext) => {
   const { account } = ownerIn(c, app)
   const secret = app.auth.factorSettings.secretIn(stepIn(c), account)
   if (!secret) return undefined
@@ -97,8 +95,8 @@ const appForm = async (c: Ctx, app: AppContext, fault?: string) => {
   const link = appLink(account.name, secret)
   const json: JsonOf<typeof schemas.appSecret> = { secret: base32(secret), link }
   if (formOf(c) !== 'html') return sendUndeclaredJson(c, json)
-  const page = appSetUpPage({ link, secret: base32(secret), qr: await qrCode(link), fault })
-  return sendPage(c, app, { ...page, status: fault ? 422 : 200 })
+  const page = appSetUpPage({ link, secret: base32(secret), qr: await qrCode(link) })
+  return sendPage(c, app, page)
 }
 
 export const confirmApp = route(
@@ -110,8 +108,6 @@ export const confirmApp = route(
     body: () => z.strictObject({ code: text(100).default('') }),
     response: schemas.recoveryCodes,
     types: ['text/html'],
-    again: async (mistake, app) =>
-      (await appForm(mistake.c, app, errorText(mistake.error))) ?? againAt('second')(mistake, app),
   },
   async ({ c, body: { code } }, app) => {
     const { factorSettings } = app.auth
@@ -131,7 +127,6 @@ export const askForPasskey = route(
     body: ask,
     response: () => z.union([schemas.recoveryCodes(), doneSchema()]),
     types: ['text/html'],
-    again: againAt('second'),
   },
   async ({ c, body, done }, app) => {
     const owner = ownerIn(c, app)
@@ -157,7 +152,6 @@ export const makeCodes = route(
     body: noFields,
     response: schemas.recoveryCodes,
     types: ['text/html'],
-    again: againAt('second'),
   },
   async ({ c }, app) => {
     const codes = await app.auth.factorSettings.newRecoveryCodes(ownerIn(c, app))
@@ -175,7 +169,8 @@ const showCodes = (
 ) => {
   neverCompress(c)
   if (formOf(c) !== 'html') return sendJson(c, { codes: codes ?? [] })
-  if (!codes) return c.redirect(doneAs(result)[0], 303)
+  c.set('notice', result && doneMessages[result])
+  if (!codes) return c.redirect(paths.loginSettings(), 303)
   const { name: account } = ownerIn(c, app).account
-  return sendPage(c, app, recoveryCodesPage({ account, codes }))
+  return sendPage(c, app, { ...recoveryCodesPage({ account, codes }), status: 201 })
 }

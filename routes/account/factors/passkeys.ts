@@ -9,7 +9,7 @@ import { done as doneSchema } from '../schemas.ts'
 import { forgetStep, keepStep, stepIn } from './finish-login.ts'
 import { siteForPasskeys } from './passkey-site.ts'
 import * as schemas from './schemas.ts'
-import { againAt, doneAs, own, ownerIn } from './settings.ts'
+import { doneAs, own, ownerIn } from './settings.ts'
 import { goToProvider, providerIn } from './to-provider.ts'
 
 /** Longest answer of a browser, characters. */
@@ -44,7 +44,6 @@ export const add = route(
         response: text(LONGEST_ANSWER).meta({ description: 'The answer of the browser, as JSON' }),
       }),
     response: doneSchema,
-    again: againAt('passkeys'),
   },
   async ({ c, body, done }, app) => {
     const made = { ...body, site: siteForPasskeys(c, app) }
@@ -64,7 +63,6 @@ export const remove = route(
     params: { id: 'The id of the passkey.' },
     body: noFields,
     response: doneSchema,
-    again: (mistake, app) => againAt('passkeys')(mistake, app),
   },
   ({ c, params: { id }, done }, app) => {
     const { name } = app.auth.factorSettings.removePasskey(ownerIn(c, app), id)
@@ -85,7 +83,6 @@ export const changeProvider = route(
       }),
     response: doneSchema,
     types: ['text/html'],
-    again: againAt('provider'),
   },
   ({ c, body, done }, app) => {
     const owner = ownerIn(c, app)

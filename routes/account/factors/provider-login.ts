@@ -11,7 +11,7 @@ import { route } from '../../http/route.ts'
 import { safeNext } from '../../http/safe-redirect.ts'
 import { loginForm } from '../login.ts'
 import { continueLogin, forgetStep, placeOf, stepIn } from './finish-login.ts'
-import { showLoginSettings } from './settings.ts'
+import { doneMessages } from './settings.ts'
 import { goToProvider, providerIn } from './to-provider.ts'
 
 export const beginAtProvider = route(
@@ -58,7 +58,8 @@ const finish = async (c: Ctx, app: AppContext, step: string | undefined) => {
     return continueLogin(c, app, app.auth.loginSteps.proceed(done.who, proof, place))
   }
   record(c, app, 'factor.add', 'done', { factor: provider.name })
-  return c.redirect(`${paths.loginSettings()}?done=provider`, 303)
+  c.set('notice', doneMessages.provider)
+  return c.redirect(paths.loginSettings(), 303)
 }
 
 /** On the login page, or in the settings of somebody who is logged in. */
@@ -67,8 +68,13 @@ const showFault = (c: Ctx, app: AppContext, thrown: unknown, next?: string) => {
   if (error.kind === 'broken') throw thrown
   if (error.cause) app.log.warn('login: the provider failed', { why: error.message })
   retryAfter(c, error)
-  const [fault, status] = [errorText(error), statusOf[error.kind]]
-  return c.get('caller')?.kind === 'person'
-    ? showLoginSettings(c, app, { fault: { form: 'provider', text: fault } }, status)
-    : loginForm(c, app, { next: safeNext(next), fault }, status)
+  if (c.get('caller')?.kind !== 'person')
+    return loginForm(
+      c,
+      app,
+      { next: safeNext(next), fault: errorText(error) },
+      statusOf[error.kind],
+    )
+  c.set('refusal', error)
+  return c.redirect(paths.loginSettings(), 303)
 }

@@ -1,11 +1,8 @@
 /** The settings tab "Login": second factor, recovery codes, passkeys, and the provider. */
 
-import * as z from 'zod'
-import { errorText } from '../../../lib/base/errors.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import type { FactorOwner } from '../../../lib/safety/accounts/factors/factor-settings.ts'
 import {
-  type LoginSettingsForm,
   type LoginSettingsPage,
   loginSettingsPage,
 } from '../../../views/account/factors/settings.ts'
@@ -15,7 +12,6 @@ import {
 } from '../../../views/account/factors/settings-text.ts'
 import { toPart } from '../../../views/account/parts.ts'
 import type { AppContext } from '../../context.ts'
-import { statusOf } from '../../http/errors.ts'
 import { formIn } from '../../http/page-formats.ts'
 import { personIn } from '../../http/request.ts'
 import {
@@ -26,8 +22,7 @@ import {
   sendUndeclaredJson,
   varies,
 } from '../../http/respond.ts'
-import { type Done, type FormMistake, route } from '../../http/route.ts'
-import { readDone } from '../parts.ts'
+import { type Done, route } from '../../http/route.ts'
 import { passkeyScripts, passkeySite } from './passkey-site.ts'
 import * as schemas from './schemas.ts'
 
@@ -43,7 +38,8 @@ export const ownerIn = (c: Ctx, { auth }: AppContext): FactorOwner => {
   return { account: auth.accounts.find(name)!, session }
 }
 
-const doneMessages: Record<string, string> = {
+export const doneMessages: Record<string, string> = {
+  password: 'You can now change how you log in.',
   app: 'The authenticator app is set up.',
   'no-app': 'The authenticator app is removed.',
   passkey: 'The passkey is stored.',
@@ -56,8 +52,8 @@ const doneMessages: Record<string, string> = {
 
 /** Redirects to the settings, which show the result. */
 export const doneAs = (what?: string): [next: string, answer: Done<{ done: true }>] => [
-  what === undefined ? paths.loginSettings() : `${paths.loginSettings()}?done=${what}`,
-  { json: () => ({ done: true }) },
+  paths.loginSettings(),
+  { says: what && doneMessages[what], json: () => ({ done: true }) },
 ]
 
 export const show = route(
@@ -66,16 +62,12 @@ export const show = route(
     path: paths.loginSettings(),
     ...own,
     summary: 'How the person logs in: second factor, recovery codes, passkeys.',
-    query: () =>
-      z.object({ done: z.string().optional().meta({ description: 'What was just changed.' }) }),
     response: schemas.loginSettings,
     types: ['text/html', 'text/plain'],
     movedTo: toPart('login'),
   },
-  ({ c }, app) => showLoginSettings(c, app, {}),
+  ({ c }, app) => showLoginSettings(c, app),
 )
-
-type Status = 200 | 401 | 403 | 404 | 409 | 422 | 429 | 500 | 502 | 503 | 504
 
 const modelOf = (c: Ctx, app: AppContext): LoginSettingsPage => {
   const { auth, clock, config } = app
@@ -96,26 +88,19 @@ const modelOf = (c: Ctx, app: AppContext): LoginSettingsPage => {
   }
 }
 
-export const loginPart = (c: Ctx, app: AppContext) =>
-  loginSettingsPage({ ...modelOf(c, app), done: readDone(c, doneMessages, 'login') })
+export const loginPart = (c: Ctx, app: AppContext) => loginSettingsPage(modelOf(c, app))
 
-export const showLoginSettings = (
-  c: Ctx,
-  app: AppContext,
-  more: Partial<LoginSettingsPage>,
-  status: Status = 200,
-) => {
-  const model = { ...modelOf(c, app), ...more }
+const showLoginSettings = (c: Ctx, app: AppContext) => {
+  const model = modelOf(c, app)
   varies(c)
   const form = formIn(c)
   if (form === 'json')
     return sendUndeclaredJson(
       c,
       loginSettingsJson(model) satisfies JsonOf<typeof schemas.loginSettings>,
-      status,
     )
-  if (form === 'text') return sendText(c, loginSettingsText(model), status)
-  return sendPage(c, app, { ...loginSettingsPage(model), status })
+  if (form === 'text') return sendText(c, loginSettingsText(model))
+  return sendPage(c, app, loginSettingsPage(model))
 }
 
 const providerOf = ({ auth: { provider } }: AppContext, accountId: number) => {
@@ -129,9 +114,3 @@ const providerOf = ({ auth: { provider } }: AppContext, accountId: number) => {
     }
   )
 }
-
-/** Shows the page again, with the error at its form. */
-export const againAt =
-  (form: LoginSettingsForm) =>
-  ({ c, error }: FormMistake, app: AppContext) =>
-    showLoginSettings(c, app, { fault: { form, text: errorText(error) } }, statusOf[error.kind])

@@ -127,7 +127,7 @@ logins(
     })
     const back = await t.provider.visit(addressIn(again) as string, 'u2')
     const connected = await comeBack(t, back, `${session}; ${stepOf(again)}`)
-    assert.is(connected.headers.get('location'), `${paths.loginSettings()}?done=provider`)
+    assert.is(connected.headers.get('location'), `${paths.loginSettings()}`)
 
     const done = await logIn(t, 'u2')
     const cookie = cookieOf(done, 'jv_session')!

@@ -7,6 +7,7 @@ import * as schemas from '../../../routes/account/factors/schemas.ts'
 import { type AuthSite, cookieOf, openAuthSite } from '../../support/auth-site.ts'
 import { alice, bob, mallory, phone } from '../../support/cast.ts'
 import { aliceMayChange, codeOf, factorRoutes, setUpApp, stepOf } from '../../support/factors.ts'
+import { listInvalid } from '../../support/visitor.ts'
 
 const second = suite<AuthSite>('second factor')
 
@@ -178,12 +179,11 @@ second('a wrong first code changes nothing and shows the QR code again', async (
     headers: { cookie: session },
   })
   const cookie = `${session}; ${stepOf(begun)}`
-  const wrong = await t.ask(paths.loginSetting('app/confirm'), {
-    form: { code: '000000' },
-    headers: { cookie },
-  })
-  assert.is(wrong.status, 422)
-  assert.match(await wrong.text(), 'class="qr"')
+  const wrong = await t
+    .visit(cookie)
+    .submit(paths.loginSetting('app'), paths.loginSetting('app/confirm'), { code: '000000' })
+  assert.equal(listInvalid(wrong), ['code'])
+  assert.match(wrong.html, 'class="qr"')
   assert.is((await t.logIn()).headers.get('location'), '/')
 })
 

@@ -37,7 +37,7 @@ secrets(
     assert.match(String((await converse(t.jarvis, question)).why), 'No model is connected')
     assert.equal(t.llm.asked, [])
     const wrong = await store(t, 'sk-ant-wrong-key')
-    assert.equal([wrong.status, wrong.headers.get('location')], [303, '/settings/secrets?done=set'])
+    assert.equal([wrong.status, wrong.headers.get('location')], [303, '/settings/secrets'])
     await converse(t.jarvis, question)
     await store(t)
     t.llm.play({ claude: [{ text: 'Because they are incremental.' }] })
@@ -112,9 +112,9 @@ secrets(
     }
     assert.is((await t.jarvis.get('/settings/secrets', 'operate')).status, 403)
     const form = { name: 'Not A Name', value: KEY }
-    const again = await t.jarvis.post('/settings/secrets', { as: 'alice', form })
-    assert.is(again.status, 422)
-    const page = await again.text()
+    const { html: page } = await t.jarvis
+      .visit()
+      .submit('/settings/secrets', '/settings/secrets', form)
     assert.match(page, 'This is not a name for a secret.')
     assert.match(page, 'value="Not A Name"')
     assert.not.match(page, 'PLANTED')

@@ -38,7 +38,7 @@ settings('another session is ended with the password', async (t) => {
   assert.is((await end({})).status, 401, 'a stolen session must not log the owner out')
   assert.is((await t.ask('/', { headers: { cookie: other } })).status, 200)
   const answer = await end({ password: alice.password })
-  assert.is(answer.headers.get('location'), '/settings?done=session')
+  assert.is(answer.headers.get('location'), '/settings')
   assert.is((await t.ask('/', { headers: { cookie: other } })).status, 303)
   assert.is((await t.ask('/', { headers: t.headers })).status, 200)
   assert.is((await end({ password: alice.password })).status, 404)
@@ -52,7 +52,7 @@ settings('all other sessions of the account end at once', async (t) => {
   const end = (password: string) =>
     t.ask('/settings/sessions/others', { form: { password }, headers: t.headers })
   assert.is((await end('wrong')).status, 401)
-  assert.is((await end(alice.password)).headers.get('location'), '/settings?done=sessions')
+  assert.is((await end(alice.password)).headers.get('location'), '/settings')
   for (const cookie of others) assert.is((await t.ask('/', { headers: { cookie } })).status, 303)
   for (const cookie of [bobs, t.cookie])
     assert.is((await t.ask('/', { headers: { cookie } })).status, 200)
@@ -259,7 +259,7 @@ settings('a part lies on its page, which is marked as the current one', async (t
 settings('appearance is stored on the device, the form of address with the account', async (t) => {
   const form = { mode: 'calm', density: 'dense', keys: 'off' }
   const kept = await t.ask('/settings/appearance', { form, headers: t.headers })
-  assert.is(kept.headers.get('location'), '/settings/appearance?done=appearance')
+  assert.is(kept.headers.get('location'), '/settings/appearance')
   const cookies = kept.headers.getSetCookie().map((line) => line.split(';')[0])
   assert.equal(cookies, ['mode=calm', 'density=dense', 'keys=off'])
   const spoken = await t.ask('/settings/appearance', {

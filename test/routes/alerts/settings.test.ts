@@ -11,6 +11,7 @@ import { channelsWithoutSecret } from '../../../lib/incidents/alerts/missing-sec
 import { deviceForm } from '../../../views/alerts/this-device.ts'
 import { alice } from '../../support/cast.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { readOutcome } from '../../support/visitor.ts'
 
 const settings = suite<{ jarvis: TestJarvis }>('settings of alerts')
 settings.before(async (t) => {
@@ -24,7 +25,7 @@ settings('a channel needs the password; its key is never shown', async ({ jarvis
   const path = '/settings/alerts'
   const wrong = await jarvis.post(path, { as: 'alice', form: { ...ntfy, password: 'no' } })
   assert.is(wrong.status, 401)
-  assert.match(await wrong.text(), 'Wrong name or password.')
+  assert.match(await wrong.text(), 'That is not your password.')
   const fresh = 'a whole new sentence 5'
   await jarvis.auth.accounts.setUnconfirmedPassword('alice', fresh)
   const early = await jarvis.post(path, { as: 'alice', form: { ...ntfy, password: fresh } })
@@ -47,14 +48,9 @@ settings('a new channel shows its test button, and is not said to work', async (
 
 settings('a test message tells the true answer', async ({ jarvis }) => {
   const [channel] = jarvis.alerts.channels()
-  const answer = await jarvis.post(`/settings/alerts/${channel!.id}/test`, {
-    as: 'alice',
-    form: {},
-  })
-  assert.is(answer.status, 422)
-  const page = await answer.text()
-  assert.match(page, /id="channel-\d+" open.*127\.0\.0\.1:9 cannot be reached/s)
-  assert.is(page.match(/class="mistake">Failing since/), null, 'the reason is said once')
+  const page = await jarvis.visit().submit(paths.alerts(), paths.alertTest(channel!.id))
+  assert.match(readOutcome(page), '127.0.0.1:9 cannot be reached')
+  assert.match(page.html, /id="channel-\d+" open/)
   const script = await jarvis.post(`/settings/alerts/${channel!.id}/test`, {
     as: 'alice',
     json: {},
@@ -144,8 +140,8 @@ settings(
 settings('a mistake in a change stays in its own form, with what was typed', async ({ jarvis }) => {
   const { id } = jarvis.alerts.channels()[0]!
   const form = { kind: 'ntfy', server: 'ntfy.lan', password: alice.password }
-  const page = await (await jarvis.post(paths.alertChannel(id), { as: 'alice', form })).text()
-  assert.match(page, `id="channel-${id}-server" name="server" type="text" value="ntfy.lan"`)
+  const { html: page } = await jarvis.visit().submit(paths.alerts(), paths.alertChannel(id), form)
+  assert.match(page, new RegExp(`id="channel-${id}-server"[^>]* value="ntfy.lan"`))
   assert.not.match(page, 'id="new-ntfy" open')
 })
 

@@ -5,6 +5,7 @@ import { systemClock } from '../../../lib/base/clock.ts'
 import { servers } from '../../../routes/backup-servers/schemas.ts'
 import { openTestJarvis } from '../../support/test-jarvis.ts'
 import { suite } from '../../support/uvu.ts'
+import { readOutcome } from '../../support/visitor.ts'
 
 const test = suite('the page and the tools of backup servers')
 let pbs: LabPbs
@@ -128,9 +129,9 @@ test('verifies only the failed backups again', async () => {
 
 test('a button that fails leads back to the page, with the reason', async () => {
   const form = { datastore: 'main' }
-  const page = await (await jarvis.post('/backup-servers/pbs/verify', { as: 'alice', form })).text()
-  assert.match(page, /No backup in main has failed.*Run: verify job verify-main/s)
-  assert.not.match(page, '<tr id=', 'the answer to a form would replace such a row')
+  const page = await jarvis.visit().post('/backups', '/backup-servers/pbs/verify', form)
+  assert.match(readOutcome(page), 'No backup in main has failed')
+  assert.match(page.html, 'Run: verify job verify-main')
 })
 
 test('a full datastore is marked, and garbage collection frees it', async () => {

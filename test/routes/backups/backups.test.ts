@@ -14,6 +14,7 @@ import { approveCall, runJob } from '../../support/run-job.ts'
 import { openTestJarvis } from '../../support/test-jarvis.ts'
 import { openLab } from '../../support/test-lab.ts'
 import { until } from '../../support/until.ts'
+import { listInvalid, readField, readOutcome } from '../../support/visitor.ts'
 
 const readingsWith = (storage, files) => ({
   backups: { value: { files: new Map([[storage, files]]) } },
@@ -207,9 +208,9 @@ backups('a prune spares the last good backup, and deletes only what its card lis
 
 backups('a refused form keeps what was typed, and a deleted guest keeps its page', async (t) => {
   const form = { everyDays: '7', vmids: '302, adguard' }
-  const refused = await t.jarvis.post('/backups/schedule', { as: 'alice', form })
-  assert.is(refused.status, 422)
-  assert.match(await refused.text(), /Guests are numbers.*value="7" selected/s)
+  const refused = await t.jarvis.visit().post('/backups', '/backups/schedule', form)
+  assert.match(readOutcome(refused), 'Guests are numbers')
+  assert.equal(readField(refused, 'everyDays'), ['7'])
 
   await t.jarvis.tools.dryRun({
     tool: 'backup_test',
@@ -231,7 +232,6 @@ backups('a refused form keeps what was typed, and a deleted guest keeps its page
 })
 
 const pageAt = async (t, path) => (await t.jarvis.get(path, 'alice', 'text/html')).text()
-const alertIn = (page) => /role="alert">.*?<\/svg>(.*?)<\/p>/s.exec(page.split('<main')[1])?.[1]
 
 // static/live.js sends the form of a row with an id by itself, and replaces the row with the answer.
 backups('the buttons of a row send plain forms', async (t) => {
@@ -242,14 +242,14 @@ backups('the buttons of a row send plain forms', async (t) => {
 
 backups('a mistake names its field as the page does, and keeps the value', async (t) => {
   for (const [path, form, fault] of [
-    ['/backups/schedule', { everyDays: 'abc' }, 'How often: expected 0 to 365.'],
-    ['/backups/302/prune', { last: 'abc' }, 'Keep last: expected 1 to 1000.'],
+    ['/backups/schedule', { everyDays: 'abc' }, 'everyDays: Expected 0 to 365.'],
+    ['/backups/302/prune', { last: 'abc' }, 'last: Expected 1 to 1000.'],
     ['/backups/schedule', { everyDays: '7', skip: 'abc' }, 'There is no check abc.'],
     ['/backups/302/test', { skip: 'abc' }, 'There is no check abc.'],
   ]) {
-    const page = await (await t.jarvis.post(path, { as: 'alice', form })).text()
-    assert.match(alertIn(page), fault)
-    if (form.last) assert.match(page, 'value="abc"')
+    const page = await t.jarvis.visit().post(path.replace(/\/\w+$/, ''), path, form)
+    assert.match(`${listInvalid(page)}: ${readOutcome(page)}`, fault)
+    if (form.last) assert.equal(readField(page, 'last'), ['abc'])
   }
   const found = await t.jarvis.get('/backups?guest=302', 'alice', 'text/html')
   assert.is(found.headers.get('location'), '/backups/302')
@@ -315,11 +315,10 @@ backups(
     await post({ everyDays: 14, vmids: '300, 302' })
     const asked = t.jarvis.safety.approvals.waiting().map(({ args }) => args.vmids.join())
     assert.equal(asked, ['300,302', '300,302'])
-    const page = await (
-      await post({ everyDays: 7, vmid: ['300', '302'], skipCheck: 'a, b' })
-    ).text()
-    assert.match(alertIn(page), 'There is no check a, b.')
-    assert.equal(page.match(/\d+(?=" checked)/g), ['300', '302'])
+    const form = { everyDays: '7', vmid: ['300', '302'], skipCheck: 'a, b' }
+    const page = await t.jarvis.visit().post('/backups', '/backups/schedule', form)
+    assert.match(readOutcome(page), 'There is no check a, b.')
+    assert.equal(readField(page, 'vmid'), ['300', '302'])
   },
 )
 

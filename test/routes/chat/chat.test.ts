@@ -3,6 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Reply } from '../../../lab/llm/server.ts'
 import { converse, desk, openConversation, settled } from '../../support/chat.ts'
+import { readField, readOutcome } from '../../support/visitor.ts'
 
 type TestJarvis = Awaited<ReturnType<typeof openConversation>>
 const chat = suite<{ jarvis: TestJarvis }>('chat over HTTP')
@@ -162,9 +163,8 @@ chat('a conversation can be named, found, downloaded as Markdown and deleted', a
 
 chat('a refused question comes back with its text', async (t) => {
   const jarvis = await open(t)
-  const empty = await jarvis.post('/chat', { as: 'alice', form: { text: ' ' } })
-  assert.is(empty.status, 422)
-  assert.match(await empty.text(), /id="ask-why" role="alert"[^>]*>.*The question is empty/s)
+  const empty = await jarvis.visit().submit('/chat', '/chat', { text: ' ' })
+  assert.equal([readOutcome(empty), readField(empty, 'text')], ['The question is empty.', [' ']])
   jarvis.chat.ask({ text: 'think', caller: desk, origin: 'web' })
   const missing = await jarvis.post('/chat', { json: { text: 'x', conversation: 77 }, as: 'alice' })
   assert.is(missing.status, 404)

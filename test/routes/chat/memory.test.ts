@@ -8,6 +8,7 @@ import type { Editor, NewEntry } from '../../../lib/tools/memory/entries.ts'
 import * as shapes from '../../../routes/chat/schemas.ts'
 import { alice, firefox } from '../../support/cast.ts'
 import { openSite, type Site } from '../../support/site.ts'
+import { openVisitor, readField, readOutcome } from '../../support/visitor.ts'
 
 const butler: Editor = { name: 'conversation/7', kind: 'machine' }
 const memory = suite<{ site: Site; brain: Memory; cookie: string }>('memory page')
@@ -141,11 +142,10 @@ memory('a person adds, corrects, pins and forgets entries with plain forms', asy
 })
 memory('a mistake returns to the page with the typed text', async (t) => {
   const typed = { tier: 'fact', text: 'It is <b>so</b>.', about: 'a guest', key: 'x y' }
-  const answer = await post(t, paths.memory(), typed)
-  assert.is(answer.status, 422)
-  const page = await answer.text()
-  for (const words of ['expected a subject such as guest/303', 'It is &lt;b&gt;so&lt;/b&gt;.'])
-    assert.match(page, words)
+  const visitor = openVisitor(t.site.app.request, 'http://localhost', t.cookie)
+  const page = await visitor.submit(paths.memory(), paths.memory(), typed)
+  assert.match(readOutcome(page), /expected a subject such as guest\/303/i)
+  assert.equal(readField(page, 'text'), [typed.text])
   t.brain.remember(told('at .33', { about: 'guest/303', key: 'ip' }), butler)
   t.brain.remember(told('else'), butler)
   const taken = await post(t, paths.memoryEntry(2), { about: 'guest/303', key: 'ip' })

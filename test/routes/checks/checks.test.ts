@@ -12,6 +12,7 @@ import * as schemas from '../../../routes/checks/schemas.ts'
 import { allow, call } from '../../support/actions.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
 import { until } from '../../support/until.ts'
+import { listInvalid, readField, readOutcome } from '../../support/visitor.ts'
 import { mistakesOf } from '../../views/old-html.ts'
 
 const routes = suite('service checks')
@@ -137,25 +138,25 @@ routes('no token sets an address', async () => {
 
 routes('a mistake names its field, and keeps what was typed', async () => {
   for (const [more, error] of [
-    [{ type: 'tcp', target: '127.0.0.1' }, /target-error">.*Expected a host and a port/],
-    [{ type: 'ping', target: '-f' }, /target-error">.*Expected a host without a port/],
-    [{ target: 'file:///etc/hostname' }, /target-error">.*Expected an http or https address/],
+    [{ type: 'tcp', target: '127.0.0.1' }, /^target: Expected a host and a port/],
+    [{ type: 'ping', target: '-f' }, /^target: Expected a host without a port/],
+    [{ target: 'file:///etc/hostname' }, /^target: Expected an http or https address/],
     [{ target: `http://me:pw@${place}` }, 'Must not hold a login'],
-    [{ everySeconds: '4' }, /everySeconds-error">.*Must be at least 5/],
-    [{ status: '200, 99' }, /status-error">.*Must be at least 100/],
-    [{ json: 'a == 1' }, /json-error">.*Has a syntax error near character/],
-    [{ type: 'dns', target: '192.0.2.53' }, /target-error">.*Expected the name to look up/],
-    [{ unit: 'nginx' }, /guest-error">.*Choose the guest/],
+    [{ everySeconds: '4' }, /^everySeconds: Must be at least 5/],
+    [{ status: '200, 99' }, /^status: Must be at least 100/],
+    [{ json: 'a == 1' }, /^json: Has a syntax error near character/],
+    [{ type: 'dns', target: '192.0.2.53' }, /^target: Expected the name to look up/],
+    [{ unit: 'nginx' }, /^guest: Choose the guest/],
     [
       { target: '', status: 'ok', everySeconds: '1', timeoutSeconds: '900' },
-      'Correct these fields: Address, Accepted status codes, Interval, Timeout.',
+      /^target,status,everySeconds,timeoutSeconds: /,
     ],
   ]) {
-    const answer = await send('/services', { name: 'kept', type: 'http', target: place, ...more })
-    const page = await answer.text()
-    assert.is(answer.status, 422, String(error))
-    assert.match(page, error)
-    assert.match(page, 'value="kept"')
+    const page = await jarvis
+      .visit()
+      .post(paths.newCheck(), '/services', { name: 'kept', type: 'http', target: place, ...more })
+    assert.match(`${listInvalid(page)}: ${readOutcome(page)}`, error)
+    assert.equal(readField(page, 'name'), ['kept'])
   }
 })
 

@@ -14,6 +14,7 @@ import { runCheck } from '../../../lib/cluster/checks/run/run.ts'
 import { withFolder } from '../../cli/driver.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
 import { until } from '../../support/until.ts'
+import { listInvalid } from '../../support/visitor.ts'
 
 const test = suite('secrets of checks')
 const got = []
@@ -60,9 +61,9 @@ test('the service gets them, and the form of an admin shows them again', async (
 
 test('a wrong header is refused with the advanced fields open', async () => {
   for (const headers of ['plum7', 'X Key: plum7', 'X-Key: plum7€']) {
-    const answer = await jarvis.post('/checks/api', { as: 'alice', form: { ...form, headers } })
-    assert.is(answer.status, 422)
-    assert.match(await answer.text(), /Correct this field: Headers.*<details open>/s)
+    const page = await jarvis.visit().post('/checks/api', '/checks/api', { ...form, headers })
+    assert.equal(listInvalid(page), ['headers'])
+    assert.match(page.html, '<details open=""><summary>Advanced')
   }
 })
 

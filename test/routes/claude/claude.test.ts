@@ -20,6 +20,7 @@ import {
 } from '../../support/played-claude.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
 import { until } from '../../support/until.ts'
+import { readField, readOutcome } from '../../support/visitor.ts'
 
 const target: ClaudeTarget = {
   name: 'dev-web',
@@ -220,10 +221,9 @@ claude('comments on files become the next prompt in the same session', async (t)
 
 claude('mistakes are shown in the form with what was typed', async ({ jarvis }) => {
   const form = { environment: 'dev-webb', prompt: 'Hello', budgetUsd: '3' }
-  const answer = await jarvis.post(paths.claude(), { as: 'alice', form })
-  const text = await answer.text()
-  assert.match(text, /Did you mean dev-web\?/)
-  assert.match(text, />Hello<\/textarea>/)
+  const shown = await jarvis.visit().post(paths.claude(), paths.claude(), form)
+  assert.match(readOutcome(shown), /Did you mean dev-web\?/)
+  assert.equal([readField(shown, 'prompt'), readField(shown, 'budgetUsd')], [['Hello'], ['3']])
   assert.match(await page(jarvis, paths.claude({ saved: 'tests' })), />Run the tests\.<\/textarea>/)
 })
 

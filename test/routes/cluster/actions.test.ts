@@ -272,7 +272,7 @@ actions('no action runs if the node is off, or the guest locked or in a wrong st
   })
   assert.is(toast.status, 409)
   assert.is(toast.headers.get('hx-retarget'), '#toasts')
-  assert.match(await toast.text(), 'class="toast failed"')
+  assert.match(await toast.text(), 'class="toast failed')
 })
 
 actions('of two actions at once one runs, and the other names it', async ({ jarvis }) => {

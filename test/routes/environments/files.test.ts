@@ -3,6 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { environmentFile, fileCheck } from '../../../routes/environments/schemas.ts'
 import { openSite, type Site } from '../../support/site.ts'
+import { openVisitor, readField, readOutcome } from '../../support/visitor.ts'
 
 const files = suite<{ site: Site }>('environment files over HTTP')
 files.before.each(async (t) => {
@@ -77,14 +78,19 @@ files('a form with mistakes comes back with its text and the lines', async ({ si
   const page = await site.ask('/environments/scratch/file?as=json')
   const { version } = environmentFile().parse(await page.json())
   const text = 'lifetime: soon <b>'
-  const answer = await send(site, '/scratch/file', { text, version }, { accept: 'text/html' })
-  assert.is(answer.status, 422)
-  const html = await answer.text()
-  assert.match(html, /lifetime: soon &lt;b&gt;<\/textarea>/)
-  assert.match(html, /Line 1<\/strong> <code>lifetime<\/code>: not a duration/)
-  const again = await send(site, '', { name: 'Not good', disk: '7' }, { accept: 'text/html' })
-  assert.is(again.status, 422)
-  assert.match(await again.text(), /name="disk" type="text" value="7"/)
+  const authorization = `Bearer ${site.needs.auth.tokens.create({ name: 'form', scope: 'operate', by: 'the test' }).secret}`
+  const request = (url, init) =>
+    site.app.request(url, { ...init, headers: { ...init.headers, authorization } })
+  const visitor = openVisitor(request, 'http://localhost', 'a=b')
+  const path = '/environments/scratch/file'
+  const refused = await visitor.submit(path, path, { text, version })
+  assert.equal(readField(refused, 'text'), [text])
+  assert.match(readOutcome(refused), /line 1.*lifetime.*not a duration/is)
+  const again = await visitor.submit('/environments', '/environments', {
+    name: 'Not good',
+    disk: '7',
+  })
+  assert.equal(readField(again, 'disk'), ['7'])
 })
 
 files('who only looks can read and check, not change', async ({ site }) => {

@@ -7,6 +7,7 @@ import { lineDiff } from '../../../lib/base/line-diff.ts'
 import { createEnvironmentFiles } from '../../../lib/workspaces/environments/files/environment-files.ts'
 import { allow, call, person } from '../../support/actions.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { readField, readOutcome } from '../../support/visitor.ts'
 
 const review = suite<{ jarvis: TestJarvis }>('review of environment files')
 review.before(async (t) => {
@@ -47,10 +48,14 @@ review('STOP and level 1 refuse each change, and the audit log says why', async 
   assert.equal(await statuses(), [409, 409, 409, 409])
   await jarvis.post('/stop', { as: 'alice', form: {} })
   assert.equal(await statuses(), [503, 503, 503, 503])
-  const page = await save(jarvis, 'alice', 'kept', `# an hour of work\n${PLAIN}`)
+  const page = await jarvis
+    .visit()
+    .submit('/environments/kept/file', '/environments/kept/file', {
+      text: `# an hour of work\n${PLAIN}`,
+    })
   await jarvis.post('/stop/release', { as: 'alice', form: {} })
-  assert.is(page.status, 503)
-  assert.match(await page.text(), '# an hour of work')
+  assert.match(readOutcome(page), 'STOP')
+  assert.match(readField(page, 'text')[0], '# an hour of work')
   assert.equal(filesOf(jarvis).list(), before)
   const rows = jarvis.audit().filter(({ what }) => what.startsWith('environment_file_'))
   assert.equal(

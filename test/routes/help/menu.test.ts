@@ -82,7 +82,6 @@ menu(
       '/events?kind=node&before=9': '/activity?kind=node&before=9&show=events',
       '/runbooks': '/settings/automation#repairs-title',
       '/drills': '/help/reference-commands',
-      '/settings/tokens?done=tokens': '/settings/users?part=tokens&done=tokens#part-tokens',
     }
     const headers = { accept: 'text/html', authorization: `Bearer ${jarvis.tokenOf('admin')}` }
     for (const [from, to] of Object.entries(moves)) {

@@ -105,7 +105,7 @@ test('a viewer neither reads nor searches READMEs', async ({ jarvis }) => {
 test('"Open in an environment" writes one file that clones the remote', async ({ jarvis }) => {
   const open = async (name: string) =>
     jarvis.post(`/projects/${await idOf(jarvis, name)}/environment`, { as: 'alice', form: {} })
-  assert.match((await open('photo-gallery')).headers.get('location')!, 'file?done=added')
+  assert.match((await open('photo-gallery')).headers.get('location')!, /\/file$/)
   const file = await (
     await jarvis.get((await open('photo-gallery')).headers.get('location')!)
   ).text()

@@ -40,7 +40,7 @@ machines(
     await set(jarvis, 'level', { level: '5', agreed: '4' })
     assert.is((await now(jarvis)).level, 3)
     const withOverrides = await set(jarvis, 'level', { level: '4', agreed: '4' })
-    assert.is(withOverrides.headers.get('location'), '/settings/automation?done=level')
+    assert.is(withOverrides.headers.get('location'), '/settings/automation')
     assert.is((await now(jarvis)).level, 4)
     await set(jarvis, 'level', { level: '1' })
     assert.is(jarvis.safety.level(), 1)
@@ -139,11 +139,14 @@ machines('night hours and limits are saved; a mistake returns with a good value'
   assert.is((await now(jarvis)).limits.perTarget, 5)
   assert.is((await now(jarvis)).limits.perTool, 20)
   assert.match(await page(jarvis), '3 is the default.')
-  const wrong = await set(jarvis, 'limits', { perTarget: 'many', redPerNode: '-1' })
-  assert.is(wrong.status, 422)
-  const words = await wrong.text()
+  const { html: words } = await jarvis
+    .visit()
+    .submit('/settings/automation', '/settings/automation/limits', {
+      perTarget: 'many',
+      redPerNode: '-1',
+    })
   assert.match(words, 'value="many"')
-  assert.match(words, 'a whole number from 0 to 1000; 2 is a good value')
+  assert.match(words, /a whole number from 0 to 1000; 2 is a good value/i)
   assert.is((await now(jarvis)).limits.perTarget, 5)
 })
 

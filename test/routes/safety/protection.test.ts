@@ -54,7 +54,7 @@ protection(
     assert.is(tierOf(jarvis, 'guest_shutdown', 'guest', '303'), 'YELLOW')
     const why = '<i>the heating</i> hangs on it'
     const marked = await act(jarvis, 'mark', { kind: 'guest', id: '303', why })
-    assert.is(marked.headers.get('location'), '/settings/protection?done=mark')
+    assert.is(marked.headers.get('location'), '/settings/protection')
     assert.is(tierOf(jarvis, 'guest_shutdown', 'guest', '303'), 'RED')
     assert.match(await page(jarvis), '&lt;i&gt;the heating')
     const json = { tool: 'guest_shutdown', args: { vmid: 303 } }

@@ -326,7 +326,7 @@ test('alerts end with the pairing that has led them there', async () => {
   assert.ok(telegram.calls.slice(before).every(({ body }) => Number(body.chat_id) !== OWNER))
 
   stage.bus.emit('account.left', { name: 'carol', by: 'Authentik', byKind: 'jarvis' })
-  const page = await bob.read(`${paths.alerts()}?done=invited`)
+  const page = await bob.read(paths.alerts())
   assert.match(page, 'Pair your account, or enter a chat id.')
   assert.not.match(page, 'Open the link in Telegram')
   assert.match(await stage.alerts.test(channel).catch(messageOf), 'Pair your account')

@@ -139,12 +139,8 @@ voice('the script for walls is ES5', async ({ jarvis }) => {
 voice('a spoken draft that comes back with an error is still spoken', async ({ jarvis }) => {
   for (const input of ['spoken', 'typed']) {
     const form = { text: 'Shut down 303.', input, conversation: 'none' }
-    const page = await jarvis.post('/chat', {
-      as: 'alice',
-      form,
-      headers: { ...headers, accept: 'text/html' },
-    })
-    assert.match(await page.text(), new RegExp(`Shut down 303.*name="input" value="${input}"`, 's'))
+    const { html } = await jarvis.visit().post('/chat', '/chat', form)
+    assert.match(html, new RegExp(`Shut down 303.*name="input" value="${input}"`, 's'))
   }
 })
 

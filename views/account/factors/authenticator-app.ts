@@ -4,7 +4,6 @@ import { paths } from '../../../lib/base/urls.ts'
 import { head, type PageBody } from '../../cluster/page-header.ts'
 import { button, linkButton } from '../../components/button.ts'
 import { block } from '../block.ts'
-import { faultLine } from '../login.ts'
 import { qrDrawing } from '../qr-drawing.ts'
 
 export type AppSetUpPage = {
@@ -14,7 +13,6 @@ export type AppSetUpPage = {
   secret: string
   /** Modules without a margin, and their drawing as an SVG path. */
   qr: { size: number; path: string }
-  fault?: string | undefined
 }
 
 export const appSetUpPage = (m: AppSetUpPage): PageBody => ({
@@ -39,9 +37,8 @@ export const appSetUpPage = (m: AppSetUpPage): PageBody => ({
     'first-code',
     '2. Enter the code from the app',
     html`<form class="fields" method="post" action="${paths.loginSetting('app/confirm')}">
-${faultLine(m.fault)}
 <div class="field mono"><label for="code">Code</label><input id="code" name="code" inputmode="numeric"
-  autocomplete="one-time-code" maxlength="7" required${m.fault ? html` aria-invalid="true" aria-describedby="fault"` : ''}></div>
+  autocomplete="one-time-code" maxlength="7" required></div>
 <div class="steps">${button({ text: 'Confirm', kind: 'primary' })}${linkButton({ text: 'Cancel', href: paths.loginSettings() })}</div>
 </form>
 <p class="note">From then on, Jarvis asks for a code after your password. The secret is not shown again.</p>`,

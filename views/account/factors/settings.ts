@@ -6,7 +6,7 @@ import { button } from '../../components/button.ts'
 import { shown } from '../../components/safe-text.ts'
 import { withManualLinks } from '../../help/manual-links.ts'
 import type { Html } from '../../layout.ts'
-import { block, ending, faultOf, moment } from '../block.ts'
+import { block, ending, moment } from '../block.ts'
 import { type SettingsPart, settingsPart } from '../parts.ts'
 import { passkeyForm } from './passkey-form.ts'
 
@@ -27,8 +27,6 @@ export type ProviderRow = {
   hasPassword: boolean
 }
 
-export type LoginSettingsForm = 'password' | 'second' | 'passkeys' | 'provider'
-
 export type LoginSettingsPage = {
   now: number
   timeZone: string
@@ -45,14 +43,12 @@ export type LoginSettingsPage = {
   /** The OpenID Connect provider, and whom of it the account is connected with. */
   provider?: ProviderRow | undefined
   scripts: readonly string[]
-  done?: string | undefined
-  fault?: { form: LoginSettingsForm; text: string } | undefined
 }
 
 export const loginSettingsPage = (m: LoginSettingsPage): SettingsPart =>
   settingsPart(
     'login',
-    { done: m.done },
+    {},
     html`${
       m.provider && !m.provider.hasPassword
         ? providerOnly(m.provider.name)
@@ -75,8 +71,7 @@ const passwordBlock = (m: LoginSettingsPage) =>
   block(
     'unlock',
     'Change login settings',
-    html`${faultOf(m, 'password')}
-<form class="credentials fields" method="post" action="${paths.loginSetting('password')}">
+    html`<form class="credentials fields" method="post" action="${paths.loginSetting('password')}">
 <input type="hidden" name="username" value="${m.account}" autocomplete="username">
 <div class="field mono"><label for="password">Confirm with your Jarvis password</label><input id="password" name="password" type="password"
   autocomplete="current-password" required></div>
@@ -92,8 +87,7 @@ const secondBlock = (m: LoginSettingsPage) => {
   return block(
     'second',
     'Two-factor authentication',
-    html`${faultOf(m, 'second')}
-<p>${secondWords(m)}</p>${m.isAppLost ? html`<p class="mistake">Your authenticator app was not in the restored backup, so its codes no longer work. Set it up again.</p>` : ''}
+    html`<p>${secondWords(m)}</p>${m.isAppLost ? html`<p class="mistake">Your authenticator app was not in the restored backup, so its codes no longer work. Set it up again.</p>` : ''}
 ${
   m.isUnlocked
     ? html`<div class="steps">
@@ -135,8 +129,7 @@ const passkeysBlock = (m: LoginSettingsPage) =>
   block(
     'passkeys',
     'Passkeys',
-    html`${faultOf(m, 'passkeys')}
-<p class="note">A passkey logs you in with a fingerprint, your face or a PIN, without the password.</p>
+    html`<p class="note">A passkey logs you in with a fingerprint, your face or a PIN, without the password.</p>
 ${m.passkeys.length === 0 ? html`<p class="empty">No passkeys.</p>` : passkeyTable(m)}
 ${m.noPasskeys ? html`<p class="note">${withManualLinks(m.noPasskeys)}</p>` : m.isUnlocked ? newPasskey(m) : ''}`,
   )
@@ -170,8 +163,7 @@ const providerBlock = (m: LoginSettingsPage, { name, person, ownsAccount }: Prov
   block(
     'provider',
     name,
-    html`${faultOf(m, 'provider')}
-<p>${person === undefined ? `Connect this account with ${name} to log in there as well.` : html`Connected with ${shown(person)}, who can log in at ${name}.`}</p>
+    html`<p>${person === undefined ? `Connect this account with ${name} to log in there as well.` : html`Connected with ${shown(person)}, who can log in at ${name}.`}</p>
 ${
   m.isUnlocked && !ownsAccount
     ? html`<form method="post" action="${paths.loginSetting('provider')}"><input type="hidden" name="connect"

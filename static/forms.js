@@ -1,0 +1,86 @@
+/** Adds what only a script can do for a form: it is sent once, unsaved text warns, and its page stays where it was. */
+;(() => {
+  /** A form that starts a download, or whose request was cancelled, can be sent again after this time. */
+  const BUSY_MS = 10000
+  const TOAST_MS = 8000
+  const PLACE = 'place of the form'
+
+  /** @type {Set<HTMLFormElement>} */
+  const unsaved = new Set(document.querySelectorAll('form[data-refused][method="post"]'))
+  const busy = new Set()
+  let isStopping = false
+
+  /** @param {(storage: Storage) => any} use Asking throws where the browser forbids storage. */
+  const withStorage = (use) => {
+    try {
+      return use(sessionStorage)
+    } catch {
+      return undefined
+    }
+  }
+  const listFolds = () => [...document.querySelectorAll('main details:not(.menu)')]
+  /** @param {HTMLDetailsElement} fold */
+  const nameFold = (fold) => fold.id || fold.querySelector('summary')?.textContent
+
+  document.addEventListener('input', ({ target }) => {
+    const form = target.closest?.('form[method="post"]:not(#ask, dialog *)')
+    const isText = target.matches?.('textarea, input:not([type]), [type="text"], [type="url"]')
+    if (form && isText) unsaved.add(form)
+  })
+  document.addEventListener('reset', ({ target }) => unsaved.delete(target))
+
+  /** @param {HTMLFormElement} form */
+  const hasText = (form) =>
+    form.isConnected &&
+    [...form.querySelectorAll('textarea, input:not([type]), [type="text"], [type="url"]')].some(
+      (field) => field.value !== field.defaultValue || (field.value && form.dataset.refused === ''),
+    )
+
+  addEventListener('beforeunload', (event) => {
+    if (!isStopping && [...unsaved].some(hasText)) event.preventDefault()
+  })
+
+  // On the window, this listener comes after all that send a form by themselves.
+  addEventListener('submit', (event) => {
+    const form = /** @type {HTMLFormElement} */ (event.target)
+    unsaved.delete(form)
+    isStopping = form.matches('.stop:not([data-proof])')
+    if (event.defaultPrevented || form.getAttribute('method') !== 'post' || isStopping) return
+    if (busy.has(form)) return event.preventDefault()
+    busy.add(form)
+    setTimeout(() => busy.delete(form), BUSY_MS)
+    const open = listFolds().flatMap((fold) => (fold.open ? [nameFold(fold)] : []))
+    const place = { path: location.pathname, top: scrollY, open }
+    withStorage((storage) => storage.setItem(PLACE, JSON.stringify(place)))
+  })
+  addEventListener('pageshow', () => busy.clear())
+
+  const toasts = document.getElementById('toasts')
+  const place = withStorage((storage) => JSON.parse(storage.getItem(PLACE)))
+  withStorage((storage) => storage.removeItem(PLACE))
+  if (toasts?.firstElementChild && place?.path === location.pathname) {
+    for (const fold of listFolds()) fold.open ||= place.open.includes(nameFold(fold))
+    scrollTo(0, place.top)
+  }
+  // The focus brings only the field into view, and its reason may lie under the bar of a phone.
+  document.querySelector('.mistake.refusal')?.scrollIntoView({ block: 'center' })
+  const notice = toasts?.querySelector('.proven')
+  if (notice) {
+    // A live region is silent about the text with which it arrives.
+    document.getElementById('say').textContent = notice.textContent
+    setTimeout(() => notice.remove(), TOAST_MS)
+  }
+  // htmx is silent about a request that gets no answer.
+  document.addEventListener('htmx:error', ({ detail }) => {
+    if (detail.ctx?.request?.method !== 'POST' || detail.ctx.response) return
+    const textContent =
+      'Jarvis does not answer. Look at Activity before you press the button again.'
+    const toast = Object.assign(document.createElement('div'), {
+      className: 'toast failed',
+      role: 'alert',
+    })
+    toast.append(Object.assign(document.createElement('p'), { textContent }))
+    toasts.replaceChildren(toast)
+  })
+  toasts?.addEventListener('click', ({ target }) => target.closest('.toast')?.remove())
+})()
