@@ -2,6 +2,7 @@
 
 import * as z from 'zod'
 import { days } from '../../lib/base/clock.ts'
+import { AppError } from '../../lib/base/errors.ts'
 import { limits } from '../../lib/base/limits.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { covers } from '../../lib/safety/accounts/auth.ts'
@@ -180,6 +181,12 @@ const commentsIn = (fields: Record<string, unknown>): string[] =>
     return index && comment ? [`About ${fields[`file${index}`]}: ${comment}`] : []
   })
 
+/** A run that continues another has only its last message as its prompt. */
+const findFirstTask = (app: AppContext, id: number): string => {
+  const { resumes, prompt } = app.claude.run(id).options
+  return resumes === undefined ? prompt : findFirstTask(app, resumes)
+}
+
 export const resume = route(
   {
     ...action('resume'),
@@ -199,11 +206,13 @@ export const resume = route(
   async ({ c, caller, params, body }, app) => {
     const { prompt = '', budgetUsd, maxTurns: turns, again, ...fields } = body
     const { id, environment, options } = app.claude.run(idFrom(params.id))
-    const next = [prompt.trim(), ...commentsIn(fields)].filter(Boolean).join('\n\n') || 'Go on.'
+    const said = [prompt.trim(), ...commentsIn(fields)].filter(Boolean).join('\n\n')
+    if (!said && 'file0' in fields) throw new AppError('invalid', 'Write a comment first.')
+    const next = said || 'Go on.'
     const { model, maxTurns, ownCopy } = options
     const mode = options.isModeChosen ? options.mode : undefined
     const args = again
-      ? { prompt: options.prompt, model, maxTurns, ownCopy, mode, budgetUsd: undefined }
+      ? { prompt: findFirstTask(app, id), model, maxTurns, ownCopy, mode }
       : { prompt: next, resume: id }
     const result = await app.tools.call({
       ...{ tool: 'claude_dispatch', caller, waitMs: patienceFor(c) },

@@ -217,6 +217,14 @@ claude('comments on files become the next prompt in the same session', async (t)
   assert.is(run.session, before.session)
   assert.is(run.options.prompt, 'About old.txt: Keep the second line.')
   await ended(jarvis, run.id)
+
+  const resume = (form) => jarvis.post(paths.claudeAction(run.id, 'resume'), { as: 'alice', form })
+  assert.is((await resume({ file0: 'old.txt', comment0: ' ' })).status, 422)
+  play(shell, [start, ends()])
+  await resume({ again: 'yes', budgetUsd: '0.10' })
+  const { id, options } = newest(jarvis)
+  assert.equal([options.prompt, options.budgetUsd], [before.options.prompt, 0.1])
+  await ended(jarvis, id)
 })
 
 claude('mistakes are shown in the form with what was typed', async ({ jarvis }) => {
