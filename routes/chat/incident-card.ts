@@ -46,7 +46,7 @@ const listOrders = (
   if (personBehind(reader))
     orders.push({
       text: 'Leave it alone for an hour',
-      call: { tool: 'mute', args: { objects: [incident.object] } },
+      call: { tool: 'mute', args: { objects: [incident.object], incident: incident.id } },
     })
   return orders
 }

@@ -8,6 +8,7 @@ import type { Requester } from '../../lib/base/requester.ts'
 import { covers, type Scope } from '../../lib/safety/accounts/auth.ts'
 import { auditDetailsOf } from '../checks/audit-details.ts'
 import type { RouteServices } from '../context.ts'
+import { findScope } from '../incidents/left-alone.ts'
 import { setMute } from '../incidents/mute.ts'
 import { labelOfKey } from './lookups/by-key.ts'
 
@@ -28,11 +29,13 @@ const only =
 
 const mute = (app: App, { tool, args, timing }: OrderCall, by: Requester): string => {
   const objects = args.objects as string[]
-  const names = joinNames(objects.map((key) => labelOfKey(app.cluster.snapshot(), key)))
+  const incident = typeof args.incident === 'number' ? app.incidents.find(args.incident) : undefined
+  const scopes = incident ? [findScope(app, incident)] : objects.map((object) => ({ object }))
+  const names = incident
+    ? `incident ${incident.id}`
+    : joinNames(objects.map((key) => labelOfKey(app.cluster.snapshot(), key)))
   const ms = tool === 'unmute' ? 0 : timing?.kind === 'for' ? timing.ms : USUAL_MUTE_MS
-  const ended = objects.map((object) =>
-    setMute(app, object, { ms, reason: 'asked in the chat', by }),
-  )
+  const ended = scopes.map((scope) => setMute(app, scope, { ms, reason: 'asked in the chat', by }))
   if (ms > 0)
     return `I have muted ${names} until ${dateTime(app.clock.now() + ms, app.config.timeZone).slice(0, 16)}.`
   return ended.includes(true)

@@ -30,11 +30,11 @@ export type MuteSubject =
 /** What a new mute covers. */
 export type MuteScope = Pick<Mute, 'object' | 'kind' | 'incident'>
 
-const listApplications = (app: App, incident: Incident) =>
+const listApplications = (app: Pick<App, 'incidents'>, incident: Incident) =>
   app.incidents.applicationsOf({ ...incident, id: incident.problem })
 
 /** An incident covers as little as keeps it quiet: a failing disk must not silence the guests of its node. */
-export const findScope = (app: App, incident: Incident): MuteScope => {
+export const findScope = (app: Pick<App, 'incidents'>, incident: Incident): MuteScope => {
   const { id, kind, object, severity } = incident
   const [application, other] = listApplications(app, incident)
   if (application && !other) return { object: keyOf('application', application.id), incident: id }

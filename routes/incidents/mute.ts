@@ -5,6 +5,7 @@ import { describeSpan } from '../../views/incidents/leave-alone.ts'
 import { maintenanceOf } from '../checks/maintenance.ts'
 import type { AppContext } from '../context.ts'
 import { recordSafetyChange } from '../safety/record-change.ts'
+import type { MuteScope } from './left-alone.ts'
 
 type App = Pick<AppContext, 'incidents' | 'checks' | 'clock' | 'config' | 'auditLog' | 'bus'>
 type Person = { name: string; from: string }
@@ -18,14 +19,19 @@ export const storedKey = (
 /** Replaces earlier mutes, and returns whether there were any. With `ms` 0 it only ends them. */
 export const setMute = (
   app: App,
-  key: string,
+  { object: key, ...scope }: MuteScope,
   { ms, reason, by }: { ms: number; reason: string; by: Person },
 ): boolean => {
   const { mutes } = app.incidents
   const object = storedKey(app, key)
-  const old = mutes.list().filter((mute) => mute.object === object && !mute.repeats)
+  const old = mutes
+    .list()
+    .filter(
+      (mute) =>
+        mute.object === object && !mute.repeats && (!scope.kind || mute.kind === scope.kind),
+    )
   const until = app.clock.now() + ms
-  const after = ms > 0 ? mutes.add({ object, until, reason, madeBy: by.name }) : undefined
+  const after = ms > 0 ? mutes.add({ ...scope, object, until, reason, madeBy: by.name }) : undefined
   for (const { id } of old) mutes.remove(id)
   recordMute(app, by, object, { before: old[0], after })
   return old.length > 0

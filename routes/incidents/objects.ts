@@ -98,11 +98,15 @@ export const quiet = route(
   },
   ({ c, body, done }, app) => {
     const object = storedKey(app, body.object)
-    setMute(app, object, {
-      ms: hours(body.hours),
-      reason: 'asked on its page',
-      by: c.get('caller')!,
-    })
+    setMute(
+      app,
+      { object },
+      {
+        ms: hours(body.hours),
+        reason: 'asked on its page',
+        by: c.get('caller')!,
+      },
+    )
     return done(...changed(c, app, object))
   },
 )

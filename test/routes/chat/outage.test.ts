@@ -73,7 +73,7 @@ test('every message gets the incident, with the log line and the buttons that it
   await ask(extrasOf(own.steps[0]).offers.at(-1), { ...desk, session: { id: 'browser' } })
   assert.equal(
     stage.incidents.mutes.list().map(({ object }) => object),
-    ['guest/303'],
+    ['application/303-home-assistant'],
   )
 })
 

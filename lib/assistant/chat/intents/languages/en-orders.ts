@@ -9,7 +9,7 @@ const any = (...patterns: string[]) => new RegExp(patterns.join('|'))
 export const looseVerbs: readonly (readonly [Verb, RegExp])[] = [
   [
     'unmute',
-    /\b(unmute|unsilence|unsnooze)\b|\b(alerts?|notifications?)\b.* back on\b|\b(end|remove|lift|cancel)\b.* (mute|maintenance)\b/,
+    /\b(unmute|unsilence|unsnooze)\b|\b(alerts?|notifications?)\b.* back on\b|\b(end|remove|lift|cancel)\b.* (mute|maintenance)\b|\b(stop|quit|no longer) leav\w+ .* alone\b/,
   ],
   [
     'resume',
@@ -18,7 +18,7 @@ export const looseVerbs: readonly (readonly [Verb, RegExp])[] = [
   ['pause', /\b(pause|disable|suspend|stop|turn off)\b.* (checks?|checking|monitor\w*)\b/],
   [
     'mute',
-    /\b(mute|silence|snooze|shush|hush|shut up)\b|\b(stop|quit|disable|turn off|no more|do not)\b.* (alert|notif|nagg|bugg|spamm|pinging|warning|complain|telling)|\b(put|set)\b.* maintenance\b/,
+    /\b(mute|silence|snooze|shush|hush|shut up)\b|\b(stop|quit|disable|turn off|no more|do not)\b.* (alert|notif|nagg|bugg|spamm|pinging|warning|complain|telling)|\b(put|set)\b.* maintenance\b|\bleave .* alone\b/,
   ],
   [
     'noOnboot',
@@ -82,7 +82,7 @@ export const looseVerbs: readonly (readonly [Verb, RegExp])[] = [
   ['force', /\b(kill|force|pull the plug)\b/],
   [
     'shutdown',
-    /\b(stop|shut|shutdown|halt|poweroff)\b|\b(turn|switch|power|take|bring|spin)\b.* (down|off|offline)\b|\b(want|need)\b.* (off|stopped)$|^i do not need .* any ?more|^(i'?m|i am) done with/,
+    /\b((?<!\b(release|lift|press)( the)? )stop|shut|shutdown|halt|poweroff)\b|\b(turn|switch|power|take|bring|spin)\b.* (down|off|offline)\b|\b(want|need)\b.* (off|stopped)$|^i do not need .* any ?more|^(i'?m|i am) done with/,
   ],
   ['wake', /\bwake\b/],
   [
