@@ -78,15 +78,18 @@ const settingsOf = (c: Ctx, { auth, clock, config, version }: AppContext): Setti
   const account = accountIn(c)
   const isAdmin = c.get('caller')?.scope === 'admin'
   const own = account && auth.accounts.find(account)?.id
+  const others = auth.accounts.list().filter(({ id }) => id !== own)
   return {
     tab: 'profile',
     now: clock.now(),
     timeZone: config.timeZone,
     account,
     isAdmin,
-    sessions: auth.sessions
-      .list(isAdmin ? undefined : own || 0)
-      .map((s) => ({ ...s, isThis: isOwnSession(c, s.id) })),
+    sessions: auth.sessions.list(isAdmin ? undefined : own || 0).map((s) => ({
+      ...s,
+      isThis: isOwnSession(c, s.id),
+      owner: others.find(({ id }) => id === s.accountId)?.name,
+    })),
     tokens: isAdmin ? auth.tokens.list() : [],
     wallKeys: isAdmin ? auth.wallKeys.list() : [],
     appearance: {

@@ -11,6 +11,8 @@ import { type Fresh, freshKey, type KeyRow, keysTab } from './tokens.ts'
 
 export type SessionRow = {
   id: string
+  /** The account, if it is not that of the reader. */
+  owner?: string | undefined
   browser: string
   address: string
   openedAt: number
@@ -70,7 +72,7 @@ const sessions = (m: SettingsPage) =>
 ${m.sessions.map(
   (
     s,
-  ) => html`<tr id="session-${s.id}"><th scope="row">${shown(s.browser)}${s.isThis ? ' (this one)' : ''}${s.rememberedUntil === null ? '' : ', remembered'}</th>
+  ) => html`<tr id="session-${s.id}"><th scope="row">${s.owner ? `${shown(s.owner)}: ` : ''}${shown(s.browser)}${s.isThis ? ' (this one)' : ''}${s.rememberedUntil === null ? '' : ', remembered'}</th>
 <td>${shown(s.address)}</td><td data-label="Started">${moment(s.openedAt, m)}</td><td data-label="Last used">${moment(s.usedAt, m)}</td>
 <td class="right">${m.account === undefined ? '' : endButton(s)}</td></tr>
 `,

@@ -101,8 +101,13 @@ const drawButtons = ({
     html`<form method="post" action="${paths.appAction(id, verb)}">${button({ text, asks: true })}</form>`
   const canRestart =
     canAct && !restart && services.length > 0 && services.every((one) => one.state !== 'missing')
-  const canStop = canAct && services.some((one) => one.state === 'up')
-  const canReport = canStop && !restart && !leads.some(({ incident }) => isOutage(incident))
+  // A part that is down may be in a crash loop, which only Stop ends.
+  const canStop = canAct && services.some((one) => one.state === 'up' || one.state === 'down')
+  const canReport =
+    canAct &&
+    services.some((one) => one.state === 'up') &&
+    !restart &&
+    !leads.some(({ incident }) => isOutage(incident))
   const report = html`<form method="post" action="${paths.appAction(id, 'broken')}">${button({ text: 'It is broken' })}</form>`
   return html`${address ? openButton(address, name, state === 'up') : ''}${canRestart ? form('restart', state === 'stopped' ? 'Start' : 'Restart') : ''}${canStop ? form('stop', 'Stop') : ''}${canReport ? report : ''}${shell ? drawShell(shell) : ''}`
 }
