@@ -23,7 +23,15 @@ const PAGES_PER_KIND = 4
 const READ_ALL = /^\/(guests\/:vmid|nodes\/:node|apps\/:id|incidents\/:id)$/
 const WRONG = 'not <right> & "ünusual" -1'
 /** Each of these ends the walk for all later buttons, so they come last, in this order. */
-const LAST = ['/lab/', '/nodes/', '/settings/users/', '/stop', '/settings/sessions', '/logout']
+const LAST = [
+  '/settings/automation/',
+  '/lab/',
+  '/nodes/',
+  '/settings/users/',
+  '/stop',
+  '/settings/sessions',
+  '/logout',
+]
 
 const routes = (await allRoutes()).map((route) => ({
   route,
@@ -146,7 +154,10 @@ const crawl = async (visitor: Visitor, faults: Set<string>): Promise<Map<string,
     )
       continue
     const page = await visitor.open(address)
-    if (isErrorPage(page)) faults.add(`A link leads to the error page ${page.status} of ${kind}`)
+    if (isErrorPage(page))
+      faults.add(
+        `A link leads to the error page ${page.status} of ${kind}: ${page.all.filter((one) => hasClass(one, 'lead')).map(readText)}`,
+      )
     for (const press of listOffered(page))
       if (!found.has(kindOf(press))) found.set(kindOf(press), address)
     for (const link of page.all.filter((one) => one.tagName === 'a' && isOffered(one, page))) {
@@ -177,11 +188,12 @@ export const walk = async (role: 'admin' | 'operate' | 'view') => {
   const demo = await openCheckedDemo({ hasFiles: true, hasFaultPage: true })
   const [faults, forbidden, pressed] = [new Set<string>(), [] as string[], new Set<string>()]
   try {
+    // An account decides only about requests that come after it.
+    const visitor = await visit(demo, role, forbidden)
     demo.scenarios.on('service-corrupt', '302')
     const caller = { kind: 'machine', name: 'script', scope: 'operate', from: 'test' } as const
     void demo.tools.call({ tool: 'guest_stop', args: { vmid: 303 }, caller })
     await demo.pass(minutes(5))
-    const visitor = await visit(demo, role, forbidden)
     const rank = (kind: string) => LAST.findIndex((path) => kind.startsWith(`POST ${path}`))
     const found = [...(await crawl(visitor, faults))].sort(([a], [b]) => rank(a) - rank(b))
     forbidden.length = 0
@@ -204,6 +216,9 @@ export const walk = async (role: 'admin' | 'operate' | 'view') => {
         '',
         alice.password,
       )
+      // The usual servers of models and channels are not the test's own.
+      for (const name of press.controls.filter(isTyped).map(nameOf))
+        if (name === 'url' || name === 'server') asShown[name] = demo.url
       const tries = press.controls.some(isTyped)
         ? [fill(press, '', ''), fill(press, WRONG, alice.password), asShown, asShown]
         : [{}, {}]
