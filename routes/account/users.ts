@@ -211,3 +211,5 @@ export const withdraw = route(
     return done(...redirectBack('invitation'))
   },
 )
+
+export const usersPart = (c: Ctx, app: AppContext) => usersPage(pageOf(c, app))

@@ -367,3 +367,5 @@ export const quiet = route(
     return done(...(await redirectBack(c, app, 'quiet')))
   },
 )
+
+export const alertsPart = async (c: Ctx, app: AppContext) => alertsPage(await modelOf(c, app))

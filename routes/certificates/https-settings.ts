@@ -116,3 +116,5 @@ export const renewCertificate = route(
     return done(...answer(c, app, 'renew', 'https.renew'))
   },
 )
+
+export const httpsPart = (c: Ctx, app: AppContext) => httpsPage(modelOf(c, app))

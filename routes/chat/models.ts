@@ -13,6 +13,7 @@ import { done as doneSchema } from '../account/schemas.ts'
 import type { AppContext } from '../context.ts'
 import { record } from '../http/audit-log.ts'
 import { noFields } from '../http/fields.ts'
+import type { Ctx } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { saveFileConsent } from '../safety/file-consent.ts'
 import { readPermissions } from '../safety/model-permissions.ts'
@@ -173,3 +174,6 @@ export const disconnect = route(
     return done(paths.modelSettings(), { ...isDone, says: 'The model is disconnected.' })
   },
 )
+
+export const modelsPart = (c: Ctx, app: AppContext) =>
+  modelsPage(pageOf(app, c.get('caller')!.name, undefined))

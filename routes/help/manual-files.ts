@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { paths } from '../../lib/base/urls.ts'
-import { type ManualFile, sectionsOf } from '../../views/help/manual.ts'
+import { contentsLabelOf, type ManualFile, sectionsOf } from '../../views/help/manual.ts'
 import type { SearchEntry } from '../../views/help/search-entries.ts'
 
 const BESIDE_DOCS = ['CHANGELOG.md', 'jarvis.example.yaml']
@@ -29,13 +29,16 @@ export const manualEntries = (root: string): SearchEntry[] => {
     .filter(({ path }) => /^(?:docs\/(?:reference\/)?)?[^/]+\.md$/.test(path))
     .flatMap(({ path, name }) => {
       const sections = sectionsOf(readFileSync(join(root, path), 'utf8'))
+      const label = contentsLabelOf(name)
       return sections.map(
         ({ title, anchor, text }, i): SearchEntry => ({
           kind: 'manual',
           title,
           detail: i === 0 ? '' : sections[0]!.title,
           href: paths.manual(name, i === 0 ? undefined : anchor),
-          keywords: text,
+          alias: i === 0 && label?.toLowerCase() !== title.toLowerCase() ? label : undefined,
+          text,
+          isBackground: !label || path === 'CHANGELOG.md',
         }),
       )
     })

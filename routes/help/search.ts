@@ -12,7 +12,7 @@ import {
   clusterEntries,
   consoleEntries,
   entryKinds,
-  findEntries,
+  guestFormEntries,
   pageEntries,
   type SearchEntry,
   serviceEntries,
@@ -26,10 +26,11 @@ import { mayOpen } from '../http/guard.ts'
 import type { Ctx } from '../http/respond.ts'
 import { type AllRoutes, pageTypes, type Route, route } from '../http/route.ts'
 import { manualEntries } from './manual-files.ts'
+import { createIndex, matchesAny, type SearchIndex } from './search-index.ts'
+import { withSettings } from './search-settings.ts'
 import { listUnused } from './unused.ts'
 
 const MAX_RESULTS = 40
-const MAX_SECTIONS = 8
 
 const searchQuery = () =>
   z.object({
@@ -38,7 +39,7 @@ const searchQuery = () =>
       .trim()
       .max(MAX_QUERY)
       .default('')
-      .meta({ description: 'Words that every result holds.' }),
+      .meta({ description: 'A name, a few words or a question.' }),
   })
 
 export const searchResults = () =>
@@ -78,7 +79,7 @@ export const createSearch = (site: AllRoutes): Route =>
           ? c.req.path
           : taintOfNames(app.cluster.snapshot()),
       summary:
-        'Finds pages, guests, nodes, storages, applications, checks, Docker containers, actions and sections of the manual.',
+        'Finds pages, settings, guests, nodes, storages, applications, checks, Docker containers, actions and sections of the manual.',
       query: searchQuery,
       response: searchResults,
       types: pageTypes,
@@ -86,15 +87,13 @@ export const createSearch = (site: AllRoutes): Route =>
     async ({ c, caller, query: { q }, send }, app) => {
       const routes = await site()
       const pages = pagesFor(caller, app, routes)
-      const found = q ? findEntries([...pages, ...objectsFor(caller, app)], q) : pages
-      const matches = [
-        ...found,
-        ...sectionsFor(
-          app,
-          q,
-          found.some(({ kind }) => kind !== 'page'),
-        ),
-      ]
+      const matches = q
+        ? indexOf(app).find(q, [
+            ...objectsFor(caller, app),
+            ...(await withSettings(pages, c, app, (href) => mayOpen(caller, href, routes))),
+            ...manualEntries(app.config.root),
+          ])
+        : pages
       const search = { query: q, results: matches.slice(0, MAX_RESULTS), total: matches.length }
       return send({
         html: () =>
@@ -109,16 +108,16 @@ export const createSearch = (site: AllRoutes): Route =>
     },
   )
 
+const indexes = new WeakMap<AppContext, SearchIndex>()
+
+/** The first search builds the index. */
+const indexOf = (app: AppContext): SearchIndex => {
+  if (!indexes.has(app)) indexes.set(app, createIndex())
+  return indexes.get(app)!
+}
+
 const pagesFor = (caller: Caller, { config }: AppContext, site: readonly Route[]) =>
   pageEntries(config.mode).filter(({ href }) => mayOpen(caller, href, site))
-
-/** The examples of the manual name common guests, so beside objects of the cluster only its headings count. */
-const sectionsFor = ({ config }: AppContext, q: string, hasObjects: boolean): SearchEntry[] => {
-  if (!/\p{L}{3}/u.test(q)) return []
-  const all = manualEntries(config.root)
-  const wanted = hasObjects ? all.map((one) => ({ ...one, keywords: '' })) : all
-  return findEntries(wanted, q).slice(0, MAX_SECTIONS)
-}
 
 const servicesIn = (app: AppContext): SearchEntry[] => {
   const snapshot = app.cluster.snapshot()
@@ -129,7 +128,11 @@ const servicesIn = (app: AppContext): SearchEntry[] => {
 }
 
 const findsNameFromGuest = (app: AppContext, q = ''): boolean =>
-  q !== '' && findEntries(servicesIn(app), q).some(({ kind }) => kind !== 'check')
+  q !== '' &&
+  matchesAny(
+    q,
+    servicesIn(app).filter(({ kind }) => kind !== 'check'),
+  )
 
 const objectsFor = (caller: Caller, app: AppContext) => {
   const snapshot = app.cluster.snapshot()
@@ -138,6 +141,7 @@ const objectsFor = (caller: Caller, app: AppContext) => {
     ...clusterEntries(snapshot, extraOf(app, false, caller)),
     ...servicesIn(app),
     ...consoles,
+    ...(covers(caller.scope, 'operate') ? guestFormEntries(snapshot) : []),
   ].filter(({ action }) => !action || covers(caller.scope, 'operate'))
 }
 

@@ -368,3 +368,5 @@ const modelOf = (c: Ctx, app: AppContext, more: Partial<MachinesPage> = {}) => {
     ...more,
   } satisfies MachinesPage
 }
+
+export const automationPart = (c: Ctx, app: AppContext) => machinesPage(modelOf(c, app))

@@ -100,3 +100,8 @@ export const remove = route(
     return sendPage(c, app, siteRemovedPage({ id, notes, willRestart: app.restart !== undefined }))
   },
 )
+
+export const sitesPart = (_: Ctx, app: AppContext) => {
+  const locked = whyLocked(app)
+  return sitesPage({ sites: rowsOf(app), locked: locked && errorText(locked) })
+}

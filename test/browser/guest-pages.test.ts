@@ -80,7 +80,7 @@ pages('a guest is found by its address, and compared with a running one', async 
   const { page } = await sitDown(t.browser, t.jarvis, paths.guests())
   const address = await page.innerText('#guest-303 .ip:has-text(".")')
   await page.goto(t.jarvis.url + paths.search(`restart ${address}`))
-  assert.is(await page.locator('main .results li').count(), 0)
+  assert.is(await page.locator('main .results button').count(), 0)
   await page.goto(t.jarvis.url + paths.search(address))
   await page.click('main .results >> text=homeassistant')
   assert.is(await page.inputValue('[name=with]'), '103')

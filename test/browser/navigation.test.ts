@@ -11,7 +11,7 @@ const navigation = pagesSuite('navigation')
 const searchFor = async (page: Page, text: string) => {
   await page.keyboard.press('Control+k')
   await page.keyboard.type(text)
-  await page.waitForSelector('.palette [role="status"]:text-is("1 result")')
+  await page.waitForSelector('.palette [role="status"]:text-matches("^[0-9]+ result")')
 }
 
 navigation('Ctrl+K opens a guest with one Enter, and runs an action only with two', async (t) => {

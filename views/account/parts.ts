@@ -64,7 +64,7 @@ const PAGES: { title: string; names: readonly PartName[] }[] = [
 ]
 
 const pageOf = (name: PartName) => PAGES.find(({ names }) => names.includes(name))!
-const addressOf = (name: PartName): string => parts[pageOf(name).names[0]!].href
+export const addressOf = (name: PartName): string => parts[pageOf(name).names[0]!].href
 
 /** For `movedTo`. */
 export const toPart = (name: PartName) => (): string => `${addressOf(name)}#part-${name}`

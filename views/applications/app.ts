@@ -1,4 +1,5 @@
 /** `/apps/:id`: all that Jarvis knows of one application. */
+
 import { html } from 'hono/html'
 import { capitalised, count } from '../../lib/base/format.ts'
 import { isOutage } from '../../lib/base/sentences/problem.ts'
@@ -31,6 +32,7 @@ import { type SettingsForms, settingsForms } from './settings.ts'
 import { linkHome, nameHome, SIGNS } from './tiles.ts'
 import { type AppUpdates, updateLines, updatePanels } from './update.ts'
 import { usageFigures, usagePairs } from './usage.ts'
+import { offeredVerbs } from './verbs.ts'
 
 /** The part of the page that follows the state of the application. */
 export type AppState = ApplicationPartsView & {
@@ -96,20 +98,19 @@ const drawButtons = ({
   leads,
 }: AppState): Html => {
   const { id, name, parts } = application
-  const services = parts.filter(({ kind }) => kind !== 'check')
   const form = (verb: 'restart' | 'stop', text: string): Html =>
     html`<form method="post" action="${paths.appAction(id, verb)}">${button({ text, asks: true })}</form>`
-  const canRestart =
-    canAct && !restart && services.length > 0 && services.every((one) => one.state !== 'missing')
-  // A part that is down may be in a crash loop, which only Stop ends.
-  const canStop = canAct && services.some((one) => one.state === 'up' || one.state === 'down')
+  const offers = canAct ? offeredVerbs({ parts, state }) : []
+  const forms = offers
+    .filter(({ verb }) => !restart || verb !== 'restart')
+    .map(({ verb, text }) => form(verb, text))
   const canReport =
     canAct &&
-    services.some((one) => one.state === 'up') &&
+    parts.some((one) => one.kind !== 'check' && one.state === 'up') &&
     !restart &&
     !leads.some(({ incident }) => isOutage(incident))
   const report = html`<form method="post" action="${paths.appAction(id, 'broken')}">${button({ text: 'It is broken' })}</form>`
-  return html`${address ? openButton(address, name, state === 'up') : ''}${canRestart ? form('restart', state === 'stopped' ? 'Start' : 'Restart') : ''}${canStop ? form('stop', 'Stop') : ''}${canReport ? report : ''}${shell ? drawShell(shell) : ''}`
+  return html`${address ? openButton(address, name, state === 'up') : ''}${forms}${canReport ? report : ''}${shell ? drawShell(shell) : ''}`
 }
 
 const drawTop = (m: AppState): Html => {

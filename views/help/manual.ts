@@ -51,6 +51,10 @@ export const CONTENTS: Record<string, Record<string, string>> = {
   },
 }
 
+/** What the table of contents calls a page of the manual. */
+export const contentsLabelOf = (name: string): string | undefined =>
+  Object.values(CONTENTS).find((pages) => Object.hasOwn(pages, name))?.[name]
+
 export const manualContents = (): Html =>
   html`<dl class="contents">${Object.entries(CONTENTS).map(
     ([group, pages]) =>

@@ -6,7 +6,7 @@ import type { Html } from '../layout.ts'
 
 /** Characters. */
 export const MAX_QUERY = 200
-export const SEARCH_LABEL = 'Find a page, guest, service or action'
+export const SEARCH_LABEL = 'Find a page, setting, guest or action'
 
 /** The styles of search, legend and tour, which most pages do not need. */
 export const helpStyles = (): Html =>

@@ -1,11 +1,13 @@
-/** What the search can find, and which of it matches a query. */
+/** The pages, objects and actions that the search can find. */
 
 import { guestRef } from '../../lib/base/sites.ts'
+import { declared, type ToolName } from '../../lib/base/tools/generated.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { JudgedApplication } from '../../lib/cluster/applications/types.ts'
 import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.ts'
 import { parts } from '../account/parts.ts'
 import { nameHome } from '../applications/tiles.ts'
+import { offeredVerbs } from '../applications/verbs.ts'
 import { containerRow, type ListedContainer } from '../checks/containers.ts'
 import { shown } from '../components/safe-text.ts'
 import { checks } from '../panels/checks.ts'
@@ -34,8 +36,14 @@ export type SearchEntry = {
   href: string
   /** Further words that find it. */
   keywords?: string | undefined
-  /** If set, a query must hold the start of one of these words. */
-  triggers?: string
+  /** A second title. */
+  alias?: string | undefined
+  /** Its prose, which counts less than its keywords. */
+  text?: string
+  /** It comes after an equally good match, as the reference does after a guide. */
+  isBackground?: boolean
+  /** If set, a query must hold one of these words, and its other words must name the target. */
+  verbs?: string
   /** `url` takes a POST; `whyNot` disables it. */
   action?: { url: string; whyNot?: string | undefined }
 }
@@ -73,13 +81,21 @@ export const clusterEntries = (snapshot: ClusterSnapshot, extra: PanelData): Sea
 ]
 
 export const applicationEntries = (applications: readonly JudgedApplication[]): SearchEntry[] =>
-  applications.map((one) => ({
-    kind: 'application',
-    title: shown(one.name),
-    detail: one.machine ? `on ${nameHome(one)}, ${one.state}` : one.state,
-    href: paths.app(one.id),
-    keywords: [one.foundName, ...one.parts.map((part) => part.name)].join(' '),
-  }))
+  applications.flatMap((one) => {
+    const entry: SearchEntry = {
+      kind: 'application',
+      title: shown(one.name),
+      detail: one.machine ? `on ${nameHome(one)}, ${one.state}` : one.state,
+      href: paths.app(one.id),
+      keywords: [one.foundName, ...one.parts.map((part) => part.name)].join(' '),
+    }
+    const actions = offeredVerbs(one).map(({ verb, text }) =>
+      actionOn(entry, text, text === 'Restart' ? verbsOf('guest_reboot') : '', {
+        url: paths.appAction(one.id, verb),
+      }),
+    )
+    return [entry, ...actions]
+  })
 
 export const serviceEntries = (
   snapshot: ClusterSnapshot,
@@ -105,8 +121,7 @@ const guestEntries = (row: GuestRow): SearchEntry[] => {
     keywords: tagsOf(row.source),
   }
   const actions = row.verbs.map(({ verb, whyNot }) =>
-    actionOn(guest, verbLabels[verb].text, {
-      verb,
+    actionOn(guest, verbLabels[verb].text, `${verb} ${verbsOf(`guest_${verb}`)}`, {
       url: paths.guestAction(row.vmid, verb),
       whyNot,
     }),
@@ -114,6 +129,22 @@ const guestEntries = (row: GuestRow): SearchEntry[] => {
   // No address for actions: "stop 103" must not offer the guest at 10.0.0.103.
   return [{ ...guest, keywords: `${guest.keywords} ${row.address}` }, ...actions]
 }
+
+/** These tools need more than a press, so their entries lead to the forms on the page of the guest. */
+const FORMS = ['guest_snapshot', 'guest_migrate'] as const
+
+export const guestFormEntries = ({ guests, nodes }: ClusterSnapshot): SearchEntry[] =>
+  guests
+    .filter(({ template }) => !template)
+    .flatMap((guest) =>
+      FORMS.filter((tool) => tool !== 'guest_migrate' || nodes.length > 1).map((tool) => ({
+        kind: 'page',
+        title: `${declared[tool]?.words?.button}: ${guestRef(guest)} ${shown(guest.name, '')}`,
+        detail: `on ${shown(guest.node)}`,
+        href: `${paths.guest(guestRef(guest))}#actions`,
+        verbs: verbsOf(tool),
+      })),
+    )
 
 const CONSOLE_WORDS = 'console vnc terminal'
 
@@ -127,8 +158,7 @@ export const consoleEntries = ({ guests }: ClusterSnapshot): SearchEntry[] =>
       title: `Console of ${vmid} ${shown(name, '')}`,
       detail: `on ${shown(node)}`,
       href: paths.console(vmid),
-      keywords: CONSOLE_WORDS,
-      triggers: CONSOLE_WORDS,
+      verbs: CONSOLE_WORDS,
     }))
 
 const nodeEntries = ({ name, aliases, address, reach }: NodeState): SearchEntry[] => {
@@ -140,51 +170,24 @@ const nodeEntries = ({ name, aliases, address, reach }: NodeState): SearchEntry[
     keywords: [...aliases, address].join(' '),
   }
   if (reach === 'online') return [node]
-  return [node, actionOn(node, 'Wake', { verb: 'start', url: paths.wakeNode(name) })]
+  return [node, actionOn(node, 'Wake', 'start', { url: paths.wakeNode(name) })]
 }
-
-const withSynonym = (verb: string): string => (verb === 'reboot' ? 'reboot restart' : verb)
 
 const actionOn = (
   target: SearchEntry,
   label: string,
-  { verb, ...action }: { verb: string; url: string; whyNot?: string | undefined },
+  verbs: string,
+  action: SearchEntry['action'],
 ): SearchEntry => ({
   ...target,
   kind: 'action',
   title: `${label} ${target.title}`,
-  keywords: `${target.keywords} ${withSynonym(verb)}`,
-  triggers: `${label} ${withSynonym(verb)}`,
+  verbs: `${label} ${verbs}`,
   action,
 })
 
-/** The entries that contain every word: best first, consoles and actions last. */
-export const findEntries = (entries: readonly SearchEntry[], query: string): SearchEntry[] => {
-  const words = wordsOf(query)
-  return entries
-    .filter((entry) => isMatch(entry, words))
-    .map((entry) => ({ entry, group: entry.triggers ? 1 : 0, score: scoreOf(entry, words) }))
-    .sort((a, b) => a.group - b.group || b.score - a.score)
-    .map(({ entry }) => entry)
+/** Its button, and what Jarvis calls it while it runs, such as "Reboot" and "restarting". */
+const verbsOf = (tool: ToolName): string => {
+  const { button = '', tag = '' } = declared[tool]?.words ?? {}
+  return `${button} ${tag}`
 }
-
-const wordsOf = (text: string) => text.toLowerCase().split(/\s+/).filter(Boolean)
-
-const startsWord = (text: string, start: string) => wordsOf(text).some((w) => w.startsWith(start))
-
-const isMatch = ({ title, detail, keywords = '', triggers }: SearchEntry, words: string[]) => {
-  // By the start of the verb, so that "start" never offers "Restart".
-  if (triggers && !words.some((word) => startsWord(triggers, word))) return false
-  const text = `${title} ${detail} ${keywords}`.toLowerCase()
-  return words.every((word) => text.includes(word))
-}
-
-/** A point each for being in the title, starting a word of it, and being a whole word of it. */
-const scoreOf = ({ title }: SearchEntry, words: string[]) =>
-  words
-    .flatMap((word) => [
-      title.toLowerCase().includes(word),
-      startsWord(title, word),
-      wordsOf(title).includes(word),
-    ])
-    .filter(Boolean).length

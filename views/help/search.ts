@@ -32,10 +32,10 @@ const lineOf = ({ kind, title, href, action }: SearchEntry) =>
   `${kind.padEnd(8)} ${title}  ${action ? (action.whyNot ?? `POST ${action.url}`) : href}`
 
 const summaryOf = ({ query, results, total }: Search): string => {
-  if (!query) return 'Type a name, a number or a tag. For an action, add a verb such as "restart".'
-  if (total === 0) return 'Nothing matches. Try fewer words, or the number of a guest.'
-  if (total > results.length)
-    return `The first ${results.length} of ${total} results. Add a word to see fewer.`
+  if (!query)
+    return 'Type a name, a number or a question. For an action, add a verb such as "restart".'
+  if (total === 0) return 'Nothing matches. Try other words, or the number of a guest.'
+  if (total > results.length) return `The first ${results.length} of ${total} results.`
   return total === 1 ? '1 result' : `${total} results`
 }
 

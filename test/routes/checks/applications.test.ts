@@ -57,7 +57,9 @@ test('the API, the search and the ring know an application with and without a ch
     ['303-zigbee2mqtt', 'guest/303', 'up', 'container'],
     ['outside-mosquitto', null, 'unknown', 'check'],
   ])
-  const [found] = (await getJson('/search?q=mosquitto')).results
+  // Two applications have this name, and either may come first.
+  const { results } = await getJson('/search?q=mosquitto')
+  const found = results.slice(0, 2).find(({ detail }) => detail.startsWith('on '))
   assert.equal(
     [found.kind, found.title, found.url],
     ['application', 'Mosquitto', '/apps/303-mosquitto'],
