@@ -4,8 +4,22 @@ import { createCleanup } from '../lib/base/cleanup.ts'
 import { silentLog } from '../lib/base/log.ts'
 import { openWholeChromium } from '../test/browser/browser.ts'
 import { type ServedJarvis, serveTestJarvis } from '../test/support/served-jarvis.ts'
+import { moment, pause } from './frame.ts'
 
 export const DESK = { viewport: { width: 1920, height: 1080 } }
+
+export const TRANSFERRED_KB = `performance.getEntries().reduce((sum, { transferSize = 0 }) => sum + transferSize, 0) / 1000`
+
+/** CPU time of all processes of the browser during `ms`, in percent of one core. */
+export const loadOf = async (browser: Browser, ms: number): Promise<number> => {
+  const session = await browser.newBrowserCDPSession()
+  const read = async () => (await session.send('SystemInfo.getProcessInfo')).processInfo
+  const before = new Map((await read()).map(({ id, cpuTime }) => [id, cpuTime]))
+  const began = moment()
+  await pause(ms)
+  const seconds = (await read()).reduce((sum, p) => sum + p.cpuTime - (before.get(p.id) ?? 0), 0)
+  return (100 * seconds) / ((moment() - began) / 1000)
+}
 
 export type Stage = {
   browser: Browser

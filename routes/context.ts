@@ -112,6 +112,8 @@ export type HttpEnv = {
     client: HttpClient
     requestId: string
     nonce: string
+    /** The revision of the states when the request began. */
+    revision?: string
     /** The declaration that the request has matched. */
     route?: Route | undefined
     /** What a form has sent, the error that it got, and what its success says (`http/forms/answers.ts`). */

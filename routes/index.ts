@@ -126,6 +126,7 @@ const createRouter = (
   const router: App = new Hono<HttpEnv>({ router: new TrieRouter(), getPath: pathOf })
   const failures = createFailures(app)
   router.use(...middleware)
+  router.use(app.live.noteRevision)
   // These requests may end a session or revoke a key.
   for (const path of [paths.logout(), '/settings/*']) router.use(path, app.live.recheck)
   bindRoutes(router, app, routes)

@@ -2,27 +2,11 @@
 ;(() => {
   const DAY_MS = 86_400_000
   const add = (plot, className) =>
+    plot.querySelector(`.${className}`) ??
     plot.appendChild(Object.assign(document.createElement('div'), { className, hidden: true }))
-  const graphs = [...document.querySelectorAll('.graph[data-cursor]')].map((root) => {
-    const plot = root.querySelector('.plot')
-    return {
-      root,
-      plot,
-      line: add(plot, 'graph-cursor'),
-      reading: add(plot, 'graph-reading'),
-      ...JSON.parse(root.dataset.cursor),
-    }
-  })
-  if (graphs.length === 0) return
-
-  const { from, step, timeZone } = graphs[0]
-  const last = graphs[0].series[0].values.length - 1
-  const time = new Intl.DateTimeFormat('en-GB', {
-    timeZone,
-    dateStyle: 'medium',
-    timeStyle: step < DAY_MS ? 'short' : undefined,
-  })
-  let index = last
+  let graphs = []
+  let from, step, last, time, index
+  let isShown = false
 
   /** Those within half a step of the cursor. */
   const incidentsOf = (plot) =>
@@ -42,6 +26,7 @@
     ].join('\n')
 
   const setHidden = (isHidden) => {
+    isShown = !isHidden
     for (const { line, reading } of graphs) line.hidden = reading.hidden = isHidden
   }
   const moveTo = (wanted) => {
@@ -68,10 +53,17 @@
     document.getElementById('say').textContent = textOf(graph)
   }
 
-  for (const graph of graphs) {
-    const { root, plot } = graph
+  const connected = new WeakSet()
+  const connect = ({ root, plot }) => {
     root.tabIndex = 0
-    root.addEventListener('keydown', (event) => press(event, graph))
+    if (connected.has(plot)) return
+    connected.add(plot)
+    root.addEventListener('keydown', (event) =>
+      press(
+        event,
+        graphs.find((one) => one.root === root),
+      ),
+    )
     root.addEventListener('focus', () => moveTo(index))
     root.addEventListener('blur', () => setHidden(true))
     plot.addEventListener('pointerdown', follow)
@@ -83,4 +75,26 @@
       ({ pointerType }) => pointerType === 'touch' || setHidden(true),
     )
   }
+
+  /** An update of the page brings new values, and removes the cursor. */
+  const readGraphs = () => {
+    graphs = [...document.querySelectorAll('.graph[data-cursor]')].map((root) => {
+      const plot = root.querySelector('.plot')
+      const [line, reading] = [add(plot, 'graph-cursor'), add(plot, 'graph-reading')]
+      return { root, plot, line, reading, ...JSON.parse(root.dataset.cursor) }
+    })
+    if (graphs.length === 0) return
+    ;({ from, step } = graphs[0])
+    last = graphs[0].series[0].values.length - 1
+    time ??= new Intl.DateTimeFormat('en-GB', {
+      timeZone: graphs[0].timeZone,
+      dateStyle: 'medium',
+      timeStyle: step < DAY_MS ? 'short' : undefined,
+    })
+    index ??= last
+    graphs.forEach(connect)
+    if (isShown) moveTo(index)
+  }
+  readGraphs()
+  document.addEventListener('htmx:after:swap', ({ target }) => target.id === 'main' && readGraphs())
 })()

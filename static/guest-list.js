@@ -1,11 +1,9 @@
 /**
- * The list of guests: fetches its page again when the query or the cluster changes, and keeps the
+ * The list of guests: has its page fetched again when the query changes, and keeps the
  * selection across updates, searches and pages. Without it the same form and links load a new page.
  */
 ;(() => {
   const TYPING_MS = 150
-  const TIMEOUT_MS = 15000
-  const PARTS = ['panel-guests', 'list-filters', 'pane']
 
   const byId = (id) => document.getElementById(id)
   const all = (selector) => [...document.querySelectorAll(selector)]
@@ -68,9 +66,6 @@
 
   // Updates
 
-  let revision = byId('guests-revision').textContent
-  let isLoading = false
-  let isOutdated = false
   let isNewQuery = false
 
   const markShownRow = () => {
@@ -81,51 +76,19 @@
     (matchMedia('(hover: hover)').matches && document.querySelector('.guests tbody:hover'))
 
   /** An update must not put the buttons of another guest under the pointer. */
-  const addressToLoad = () => {
-    const address = new URL(location.href)
-    if (isNewQuery) return address
-    const query = address.searchParams
+  document.addEventListener('refetch', ({ detail: { searchParams: query } }) => {
+    if (isNewQuery) return
     if (isPointedAt()) query.set('keep', rows().map(vmidOf))
     if (!query.has('show')) query.set('show', guestInPane() ?? '')
-    return address
-  }
+  })
 
-  const load = async () => {
-    const { search } = location
-    const response = await fetch(addressToLoad(), {
-      headers: { accept: 'text/html', 'cache-control': 'max-age=1' },
-      signal: AbortSignal.timeout(TIMEOUT_MS),
-    })
-    if (!response.ok) throw new Error(response.statusText)
-    const page = new DOMParser().parseFromString(await response.text(), 'text/html')
-    if (search !== location.search) return
+  const refresh = () => document.dispatchEvent(new CustomEvent('outdated', { detail: {} }))
+
+  document.addEventListener('htmx:after:swap', ({ target }) => {
+    if (target.id !== 'main') return
     isNewQuery = false
-    for (const target of PARTS.map(byId)) {
-      const text = page.getElementById(target.id).outerHTML
-      await window.htmx.swap({ sourceElement: target, target, swap: 'outerMorph', text })
-      markShownRow()
-    }
+    markShownRow()
     showSelection()
-  }
-
-  /** One request at a time; calls during it cause one more. */
-  const refresh = async () => {
-    isOutdated = isLoading
-    if (isLoading) return
-    isLoading = true
-    byId('list-failure').hidden = await load().then(
-      () => true,
-      () => false,
-    )
-    isLoading = false
-    if (isOutdated) refresh()
-  }
-
-  document.addEventListener('htmx:after:swap', () => {
-    const latest = byId('guests-revision').textContent
-    if (latest === revision) return
-    revision = latest
-    refresh()
   })
 
   // The button of a row is answered with a row of the overview, which has other columns.

@@ -6,7 +6,6 @@
   const root = document.documentElement
   const feed = document.getElementById('feed')
   if (!feed) return
-  const url = feed.getAttribute('hx-sse:connect')
 
   // Milliseconds. The heartbeat comes every 15 s.
   const TICK = 3000
@@ -29,7 +28,7 @@
 
   const connect = () => {
     if (state.leaving || link !== 'none' || !feed.isConnected) return
-    window.htmx.ajax('GET', url, { source: feed })
+    window.htmx.ajax('GET', feed.getAttribute('hx-sse:connect'), { source: feed })
   }
   const connectIn = (ms) => setTimeout(connect, ms)
 
@@ -194,8 +193,6 @@
 
   const waiting = new Map()
 
-  const only = matchMedia('(hover: hover)')
-
   /** The block that delays an update: a row with an open menu. */
   const holder = ({ target, fragment }) => {
     if (!(target instanceof Element)) return undefined
@@ -209,9 +206,6 @@
     const is = fragment.firstElementChild?.dataset.is
     return is === target.dataset.is ? target : undefined
   }
-
-  /** A page that fetches itself must not put the button of another incident under the pointer. */
-  const pointedAt = () => only.matches && document.querySelector('.problems form:hover')
 
   const selectorOf = ({ id, parentElement, cellIndex }) =>
     cellIndex === undefined
@@ -258,9 +252,9 @@
   const releaseFree = () => {
     for (const block of [...waiting.keys()])
       if (!block.isConnected) waiting.delete(block)
-      else if (!block.querySelector('details[open]') && block !== pointedAt()) release(block)
+      else if (!block.querySelector('details[open]')) release(block)
   }
-  for (const kind of ['toggle', 'pointerout', 'focusout'])
+  for (const kind of ['toggle', 'focusout'])
     document.addEventListener(kind, () => waiting.size > 0 && setTimeout(releaseFree), true)
 
   // The focus stays on its element, or moves to the nearest row that remains
@@ -325,13 +319,9 @@
   document.addEventListener('htmx:before:swap', ({ target, detail }) => {
     if (target === feed) detail.tasks.forEach(overtake)
     else if (overtaken.get(detail.tasks[0]?.target)) detail.tasks.shift()
-    const isRefetch = detail.ctx.sourceElement?.matches('[data-follows]')
-    // A morph would remove the cursor that a script has added.
-    for (const cursor of isRefetch ? document.querySelectorAll('.graph-cursor') : [])
-      cursor.closest('.graph').setAttribute('hx-morph-skip', '')
     for (let i = detail.tasks.length - 1; i >= 0; i--) {
       const task = detail.tasks[i]
-      const block = isRefetch ? pointedAt() : target === feed && holder(task)
+      const block = target === feed && holder(task)
       if (block) hold(block, ...detail.tasks.splice(i, 1))
       else forget(task.target)
     }

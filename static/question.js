@@ -123,24 +123,17 @@ const findReason = (page) => {
 }
 
 /**
- * Draws a page anew that does not follow the work by itself. A terminal or a console would not survive that.
- * @param {boolean} isSuccess After a failure, the text in an editor stays for the next attempt.
+ * Has follow.js show the result at once, on a still page too. A terminal or a console would not survive that.
+ * @param {boolean} isSuccess After a failure, the input of the form stays for the next attempt.
  */
 const renewPage = async (isSuccess) => {
-  const target = document.querySelector('html:not([data-posted]) main.place')
-  if (!target || target.querySelector('#panel-guests, #ask, .xterm, canvas')) return
-  const response = await fetch(location.href, { headers: { accept: 'text/html' } })
-  // The object of the page has been deleted, so its list takes its place.
-  if (response.status === 404) return location.assign(`/${location.pathname.split('/')[1]}`)
-  if (!response.ok || response.redirected) return
-  const page = await parse(response)
-  if (page.scripts.length > document.scripts.length) return location.reload()
-  const form = opener.closest('form')
-  if (form?.querySelector('textarea')) form.toggleAttribute('hx-morph-skip', !isSuccess)
-  // A form that keeps its input through live updates is out of date once that input is saved.
-  if (isSuccess) opener.closest('[hx-morph-skip]')?.removeAttribute('hx-morph-skip')
-  const text = page.getElementById('main').outerHTML
-  await window.htmx.swap({ sourceElement: target, target, swap: 'outerMorph', text })
+  if (document.querySelector('html:not([data-follows]) main :is(.xterm, canvas)')) return
+  // A form that keeps its input through updates is out of date once that input is saved.
+  if (isSuccess) opener.closest('form')?.reset()
+  /** @type {{ hasActed: boolean, done?: Promise<void> }} */
+  const detail = { hasActed: true }
+  document.dispatchEvent(new CustomEvent('outdated', { detail }))
+  await detail.done
 }
 
 /** A question that is left open would wait for a day among the approvals. */

@@ -54,6 +54,7 @@ const SCRIPTS: Record<string, Record<string, Program>> = {
     look: program('looks into containers on a real node', 'bench/look.ts'),
     node: program('all of Jarvis on a real node', 'bench/node.ts'),
     outages: program('many outages at once', 'test/simulate/many-outages.ts'),
+    pages: program('idle pages beside the dashboard of another checkout', 'bench/idle-pages.ts'),
     peers: program('Jarvis beside other dashboards', 'bench/compare/run.ts'),
     pools: program('readings of ZFS and Ceph on a real node', 'bench/pools.ts'),
     space: program('the look at a million files', 'bench/space.ts'),

@@ -22,8 +22,8 @@ import { shown } from './components/safe-text.ts'
 import { TOASTS } from './forms/outcome.ts'
 import { palette } from './help/palette.ts'
 import { tourStrip } from './help/tour.ts'
+import { type Following, listPushedIds, OUTDATED_NOTE, USUAL_FIGURES_S } from './live/following.ts'
 import { type Reloading, reloadingHead, reloadingNote, USUAL_RELOAD_S } from './live/reloading.ts'
-import { isUpdating } from './live/updating.ts'
 import { placesOf, tabsAt, type Whereabouts } from './places.ts'
 import { keepingSite, type SiteFilter, siteFilter } from './sites/filter.ts'
 
@@ -38,6 +38,8 @@ export type Surroundings = Whereabouts & {
   query: string
   /** Of the server; by it an open page detects an update. */
   version?: string | undefined
+  /** Of the states, when the request began; by it an open page detects a change. */
+  revision?: string | undefined
   /** The page answers a form, which a reload would send again. */
   isPosted?: boolean
   /** The step of the tour that the URL asks for, from 1. */
@@ -76,9 +78,10 @@ export type Surroundings = Whereabouts & {
   css: string
   icon: string
   scripts: string[]
+  followScript?: string
 }
 
-export type Page = {
+export type Page = Following & {
   title: string
   body: Html
   around: Surroundings
@@ -101,8 +104,8 @@ export type Page = {
 export const page = (content: Page): Html => draw(content, planReloading(content))
 
 /** The answer to a form stays, because it holds what was typed and has no address of its own. */
-const planReloading = ({ around, body, live, onward, reloadS }: Page): Reloading | undefined => {
-  const seconds = reloadS ?? (live?.length || isUpdating(body) ? USUAL_RELOAD_S : 0)
+const planReloading = ({ around, live, onward, reloadS }: Page): Reloading | undefined => {
+  const seconds = reloadS ?? (live?.length ? USUAL_RELOAD_S : 0)
   if (seconds === 0 || onward || around.isPosted) return undefined
   const clock = timeOfDay(around.now, around.timeZone)
   return { seconds, path: around.here, query: around.query, clock }
@@ -123,15 +126,30 @@ const feedConfig = (): Html => html`<meta name="htmx-config" content="${CONFIG}"
  * The panels of a page by name; without any it hears of STOP and of the age of all. `since` is the last update
  * that the page shows already: the stream begins after it.
  */
-const feed = (panels: readonly string[], since?: string, site?: string): Html =>
-  html`<div id="feed" hidden hx-sse:connect="${paths.live(panels, since, site)}" hx-swap="none" hx-status:4xx="swap:none" hx-status:5xx="swap:none"></div>`
+const feed = (panels: readonly LiveName[], since?: string, site?: string): Html =>
+  html`<div id="feed" hidden hx-sse:connect="${paths.live(['sentence', ...panels], since, site)}" data-pushes="${listPushedIds(panels)}" hx-swap="none" hx-status:4xx="swap:none" hx-status:5xx="swap:none"></div>`
+
+const hasFeed = ({ who, mode }: Surroundings): boolean => who !== undefined && mode !== 'setup'
+
+/** A still page is fetched again only after an action of its reader, and the answer to a form never. */
+const canRefetch = ({ around, isLogin, whole, isStill }: Page): boolean =>
+  hasFeed(around) && !around.isPosted && !isLogin && !(whole && isStill)
+
+const followingMarks = (page: Page): Html =>
+  html` data-revision="${page.around.revision}"${canRefetch(page) && !page.isStill ? html` data-follows="${page.figuresS ?? USUAL_FIGURES_S}"` : ''}`
+
+/** follow.js is the first, because it notes the page as the server has drawn it. */
+const listScripts = (page: Page): string[] => {
+  const { around, assets = [] } = page
+  const first = canRefetch(page) && around.followScript ? [around.followScript] : []
+  return [...first, ...around.scripts, ...assets.filter((url) => !isSheet(url))]
+}
 
 /** Scripts come last and fonts are not preloaded: on a slow line they would hold up the style sheet. */
-const draw = (
-  { title, body, around, whole, isLogin, assets = [], live, since, onward }: Page,
-  reloading: Reloading | undefined,
-): Html => html`<!doctype html>
-<html lang="en"${around.look ? html` data-mode="${around.look}"` : ''}${around.dense ? html` data-density="dense"` : ''}${around.isSecure ? html` data-secure` : ''} data-now="${around.now}"${around.version ? html` data-version="${around.version}"` : ''}${around.isPosted ? html` data-posted` : ''}>
+const draw = (content: Page, reloading: Reloading | undefined): Html => {
+  const { title, body, around, whole, isLogin, assets = [], live = [], since, onward } = content
+  return html`<!doctype html>
+<html lang="en"${around.look ? html` data-mode="${around.look}"` : ''}${around.dense ? html` data-density="dense"` : ''}${around.isSecure ? html` data-secure` : ''} data-now="${around.now}"${around.version ? html` data-version="${around.version}"` : ''}${around.isPosted ? html` data-posted` : ''}${hasFeed(around) ? followingMarks(content) : ''}>
 <head>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
@@ -147,17 +165,18 @@ ${assets.filter(isSheet).map(sheetTag)}</head>
 <body${around.isWall ? html` data-wall` : ''}${around.isViewer ? html` data-viewer` : ''}${around.isOperator ? html` data-operator` : ''}>
 ${sprite()}<a class="skip" href="#main">Skip to content</a>
 ${OLD_BROWSER}${isLogin ? '' : topBar(around)}
-${reloading ? reloadingNote(reloading) : ''}${warnings(around)}${around.siteFilter ? siteFilter(around.siteFilter, around.here) : ''}${tourStrip(around.here, around.tourStep)}${
+${reloading ? reloadingNote(reloading) : ''}${warnings(around)}${canRefetch(content) ? OUTDATED_NOTE : ''}${around.siteFilter ? siteFilter(around.siteFilter, around.here) : ''}${tourStrip(around.here, around.tourStep)}${
   whole || isLogin
     ? body
     : html`<main id="main" class="place" tabindex="-1">\n${relatedPages(around)}${body}\n</main>`
 }
 ${isLogin ? corner(around) : ''}${around.who === undefined || isLogin || around.isWall ? '' : footBar(thumb(around))}${raw(TOASTS)}</div>
 <p id="say" class="unseen" role="status"></p><p id="alarm" class="unseen" role="alert"></p>
-${around.who === undefined || around.mode === 'setup' ? '' : feed(['sentence', ...(live ?? [])], since, around.siteFilter?.chosen)}
-${[...around.scripts, ...assets.filter((url) => !isSheet(url))].map(scriptTag)}</body>
+${hasFeed(around) ? feed(live, since, around.siteFilter?.chosen) : ''}
+${listScripts(content).map(scriptTag)}</body>
 </html>
 `
+}
 
 /** The style sheet hides this note in browsers that can draw the page. */
 const OLD_BROWSER = html`<p class="page-note old-browser">This browser is too old to show this page properly. <a href="${paths.wall()}">Open the wall</a>, which is made for it.</p>`

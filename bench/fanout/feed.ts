@@ -29,7 +29,7 @@ export const openFeed = async (data: string, snapshot: () => ClusterSnapshot): P
   const error = (message: string, details: unknown) => {
     throw new Error(`${message}: ${JSON.stringify(details)}`)
   }
-  const feed = createFeed({ ...app, log: { ...silentLog, error } })
+  const feed = createFeed({ ...app, log: { ...silentLog, error } }, () => '')
   feed.prepare(PANELS)
   return feed
 }

@@ -1,27 +1,13 @@
-import type { Browser } from 'playwright-core'
 import { paths } from '../../lib/base/urls.ts'
 import { isLive, sitDown } from '../../test/browser/browser.ts'
 import type { ServedJarvis } from '../../test/support/served-jarvis.ts'
-import { DESK, withBrowser } from '../browser.ts'
-import { atMost, type Line, moment, pause } from '../frame.ts'
+import { DESK, loadOf, TRANSFERRED_KB, withBrowser } from '../browser.ts'
+import { atMost, type Line, pause } from '../frame.ts'
 
 /** Proxmox has new figures every 10 s, so this covers two updates of every row. */
 const WINDOW_MS = 20_000
 /** Chromium compiles scripts and collects garbage for some seconds after a page has loaded. */
 const SETTLE_MS = 15_000
-
-const TRANSFERRED_KB = `performance.getEntries().reduce((sum, { transferSize = 0 }) => sum + transferSize, 0) / 1000`
-
-/** CPU time of all processes of the browser during `ms`, in percent of one core. */
-const loadOf = async (browser: Browser, ms: number): Promise<number> => {
-  const session = await browser.newBrowserCDPSession()
-  const read = async () => (await session.send('SystemInfo.getProcessInfo')).processInfo
-  const before = new Map((await read()).map(({ id, cpuTime }) => [id, cpuTime]))
-  const began = moment()
-  await pause(ms)
-  const seconds = (await read()).reduce((sum, p) => sum + p.cpuTime - (before.get(p.id) ?? 0), 0)
-  return (100 * seconds) / ((moment() - began) / 1000)
-}
 
 /** What an open HUD costs while only loads change. Chromium draws without a GPU here. */
 export const line: Line = {

@@ -7,7 +7,7 @@ const POLL_MS = 5000
 /** Jarvis is told that it has 1 GiB, and so keeps its heap small (cli/small-heap.ts). */
 const SMALL = { NODE_OPTIONS: '--import=data:text/javascript,process.constrainedMemory=()=>2**30' }
 
-/** 150 viewers follow the HUD; 50 follow the list of guests, which is fetched after each poll. */
+/** 150 viewers follow the HUD; 50 follow the list of guests, which is fetched after each poll while work is under way. */
 export const line: Line = {
   id: 33,
   name: 'memory under load',
@@ -18,7 +18,7 @@ export const line: Line = {
       const { load, follow } = createViewers(server.url, createToken(installation))
       const streams = [
         ...(await times(150, () => follow(HUD_STREAM, 'guest-box'))),
-        ...(await times(50, () => follow('/live?as=html&panels=sentence,guests-revision', 'span'))),
+        ...(await times(50, () => follow('/live?as=html&panels=sentence', 'sentence'))),
       ]
       await load(paths.hud())
       const [polls, before] = [quick ? 1 : 4, server.cpuMs()]

@@ -13,7 +13,7 @@ export const createViewers = (url: string, token: string) => {
   const headers = {
     authorization: `Bearer ${token}`,
     accept: 'text/html',
-    'cache-control': 'max-age=1',
+    'x-refetch': '1',
     'accept-encoding': 'gzip, deflate',
   }
   const request = (path: string) =>

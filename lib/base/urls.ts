@@ -39,9 +39,6 @@ export type PanelName = (typeof panels)[number]
 export type LiveName =
   | PanelName
   | HudBlock
-  | 'guests-revision'
-  | 'services-revision'
-  | 'apps-revision'
   | 'conversation'
   | `conversation-${number}`
   | `job-${number}`

@@ -13,17 +13,11 @@ import { findMachine } from '../../lib/cluster/state/machines.ts'
 import type { TrialInput } from '../../lib/jobs/trials/types.ts'
 import { listWaysBack } from '../../lib/jobs/versions/ways-back.ts'
 import type { Caller } from '../../lib/safety/accounts/auth.ts'
-import {
-  type AppPage,
-  type AppState,
-  appPage,
-  appStateParts,
-  appText,
-} from '../../views/applications/app.ts'
+import { type AppPage, type AppState, appPage, appText } from '../../views/applications/app.ts'
 import { measureAvailability, SHOWN_DAYS } from '../../views/applications/availability.ts'
 import { listEntries } from '../../views/applications/history.ts'
 import { listAssurances, type ProtectionView } from '../../views/applications/protection.ts'
-import { appsRevision, listTiles } from '../../views/applications/tiles.ts'
+import { listTiles } from '../../views/applications/tiles.ts'
 import { hasUpdate } from '../../views/applications/update.ts'
 import { usageJson } from '../../views/applications/usage.ts'
 import { judged } from '../../views/checks/state.ts'
@@ -34,7 +28,6 @@ import { createJudge } from '../backups/judge.ts'
 import { proposalsOf } from '../checks/checks.ts'
 import { extraOf } from '../cluster/panel-data.ts'
 import type { AppContext } from '../context.ts'
-import { sendHtml } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { readLead } from '../incidents/lead.ts'
 import { readLeaveAlone } from '../incidents/left-alone.ts'
@@ -206,8 +199,6 @@ const readPage = (app: AppContext, caller: Caller, application: JudgedApplicatio
   }
 }
 
-const drawPage = (app: AppContext, page: AppPage): PageBody =>
-  appPage(page, appsRevision(app.cluster.snapshot(), extraOf(app, false)).html)
 
 export const showApp = route(
   {
@@ -218,13 +209,6 @@ export const showApp = route(
     taints: (c) => c.req.path,
     summary: 'One application: its state, parts, ways back, update, files and history.',
     params: APP_PARAMS,
-    query: () =>
-      z.object({
-        part: z
-          .enum(['apps'])
-          .optional()
-          .meta({ description: 'Only the parts of the page that change.' }),
-      }),
     response: () =>
       applicationSchema()
         .extend(appRow().shape)
@@ -237,15 +221,13 @@ export const showApp = route(
     types: pageTypes,
     outcomes: NO_SUCH_APP,
   },
-  async ({ c, caller, params, query, send }, app) => {
-    if (query.part)
-      return sendHtml(c, appStateParts(readState(app, caller, findApplication(app, params.id))))
+  async ({ caller, params, send }, app) => {
     await readAddresses(app)
     const application = findApplication(app, params.id)
     const page = readPage(app, caller, application)
     const { name, id } = application
     return send({
-      html: () => drawPage(app, page),
+      html: () => appPage(page),
       text: () => appText(page),
       json: () => ({
         ...toApplicationJson(application, listWaysBack(app.clusterJobs, application)),

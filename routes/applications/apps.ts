@@ -4,14 +4,13 @@ import { paths } from '../../lib/base/urls.ts'
 import type { Caller } from '../../lib/safety/accounts/auth.ts'
 import {
   type AppList,
-  appListParts,
   appsPage,
   appsText,
   namePlace,
   TILES_ON_PAGE,
 } from '../../views/applications/apps.ts'
 import { measureAvailability } from '../../views/applications/availability.ts'
-import { appsRevision, listTiles, type Tile } from '../../views/applications/tiles.ts'
+import { listTiles, type Tile } from '../../views/applications/tiles.ts'
 import { hasUpdate } from '../../views/applications/update.ts'
 import { pageOf, withWords } from '../../views/panels/guests-search.ts'
 import type { GuestQuery } from '../../views/panels/types.ts'
@@ -20,7 +19,6 @@ import { askedOf, extraOf } from '../cluster/panel-data.ts'
 import type { AppContext } from '../context.ts'
 import { maybe, maybeWhole } from '../http/fields.ts'
 import { formIn } from '../http/page-formats.ts'
-import { sendHtml } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { readLead } from '../incidents/lead.ts'
 import { createAddressFinder, readAddresses } from './addresses.ts'
@@ -86,21 +84,16 @@ export const listApps = route(
         q: maybe(100).meta({ description: 'Words that each application holds.' }),
         only: z.enum(['hidden']).optional().meta({ description: 'Lists the hidden applications.' }),
         page: maybeWhole(1, 10_000).meta({ description: 'The page in a browser.' }),
-        part: z
-          .enum(['apps'])
-          .optional()
-          .meta({ description: 'Only the part of the page that changes.' }),
       }),
     response: () => z.strictObject({ apps: z.array(appRow()) }),
     types: pageTypes,
   },
   async ({ c, caller, query, send }, app) => {
-    if (!query.part) await readAddresses(app)
+    await readAddresses(app)
     const size = formIn(c) === 'html' ? TILES_ON_PAGE : Number.MAX_SAFE_INTEGER
     const list = readList(app, caller, { ...askedOf(c), page: query.page }, size)
-    if (query.part) return sendHtml(c, appListParts(list))
     return send({
-      html: () => appsPage(list, appsRevision(app.cluster.snapshot(), extraOf(app, false)).html),
+      html: () => appsPage(list),
       text: () => appsText(list),
       json: () => ({ apps: list.tiles.map(toAppRow) }),
     })

@@ -68,8 +68,8 @@ export const listSnapshots = route(
     response: snapshotList,
     types: pageTypes,
   },
-  async ({ caller, send }, app) => {
-    const page = await readSnapshots(app)
+  async ({ c, caller, send }, app) => {
+    const page = await app.live.reuse(c, 'snapshots', () => readSnapshots(app))
     return send({
       html: () => snapshotsPage(page, caller.scope !== 'view'),
       text: () => snapshotsText(page),

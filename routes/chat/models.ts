@@ -55,8 +55,8 @@ export const show = route(
       z.object({ models: z.array(z.object({ provider: z.string(), model: z.string() })) }),
     types: pageTypes,
   },
-  async ({ caller, query, send }, app) => {
-    await app.llm.checkLocal()
+  async ({ c, caller, query, send }, app) => {
+    await app.live.reuse(c, 'local model', () => app.llm.checkLocal())
     const page = pageOf(app, caller.name, query.preset)
     return send({
       html: () => modelsPage(page),

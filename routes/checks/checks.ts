@@ -11,7 +11,6 @@ import { machineKey } from '../../lib/cluster/machine.ts'
 import { listMachines, type MachineState } from '../../lib/cluster/state/machines.ts'
 import { covers } from '../../lib/safety/accounts/auth.ts'
 import { type CheckPage, checkPage, checkPageJson, checkText } from '../../views/checks/check.ts'
-import { serviceList } from '../../views/checks/list.ts'
 import { type ServicesAdmin, servicesPage } from '../../views/checks/services.ts'
 import { judged } from '../../views/checks/state.ts'
 import { shownPanels } from '../../views/panels/index.ts'
@@ -21,7 +20,7 @@ import type { AppContext } from '../context.ts'
 import { noFields } from '../http/fields.ts'
 import { baseForOtherDevices, baseOf, toPlainBase } from '../http/public-url.ts'
 import { callerIn } from '../http/request.ts'
-import { type Ctx, sendHtml } from '../http/respond.ts'
+import type { Ctx } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { readLeaveAlone } from '../incidents/left-alone.ts'
 import { containersOf } from './containers.ts'
@@ -89,7 +88,7 @@ export const list = route(
   },
   async ({ c, caller, query, send }, app) => {
     // Guests with DHCP are asked for their address only once somebody needs it.
-    if (isAdmin(c) && !query.part)
+    if (isAdmin(c))
       await briefly(app.clock, [
         ...app.sites.all.map((site) => site.guestAddresses.watch()),
         ...readVirtualHosts(app, listMachines(app.cluster.snapshot())),
@@ -98,7 +97,6 @@ export const list = route(
     const extra = { ...extraOf(app, false, caller), asked: askedOf(c) }
     const containers = containersOf(app, snapshot)
     const list = { snapshot, extra, containers, query: { ...extra.asked, page: query.page } }
-    if (query.part) return sendHtml(c, serviceList(list))
     return send({
       html: () => servicesPage(list, isAdmin(c) ? adminPartOf(app) : undefined),
       text: () => shownPanels.checks.text(snapshot, extra),

@@ -34,7 +34,6 @@ export const checkRow = () =>
 export const listQuery = () =>
   z.object({
     page: z.coerce.number().int().min(1).optional().meta({ description: 'For HTML only.' }),
-    part: z.string().optional().meta({ description: 'services: the HTML of the list alone.' }),
   })
 
 export const check = () =>

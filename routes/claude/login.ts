@@ -51,7 +51,7 @@ export const show = route(
       throw new AppError('not-found', 'No environment uses a subscription.', {
         next: 'Set claude.auth to login in the file of one.',
       })
-    const page = await pageOf(app, name)
+    const page = await app.live.reuse(c, name, () => pageOf(app, name))
     return send({
       html: () => loginPage(page),
       text: () => loginText(page),

@@ -1,6 +1,5 @@
 /** `/claude/12`: one run, and its hand-over to a terminal. */
 
-import * as z from 'zod'
 import { seconds } from '../../lib/base/clock.ts'
 import { AppError, errorText, toAppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -8,9 +7,9 @@ import { stepsOf } from '../../lib/workspaces/agents/steps.ts'
 import { terminalCommandOf } from '../../lib/workspaces/agents/take-over.ts'
 import type { ClaudeRun } from '../../lib/workspaces/agents/types.ts'
 import { type RunPage, runDetailJson, runPage, runText } from '../../views/claude/run.ts'
-import { runJson, versionOf } from '../../views/claude/state.ts'
+import { runJson } from '../../views/claude/state.ts'
 import type { AppContext } from '../context.ts'
-import { maybe, noFields } from '../http/fields.ts'
+import { noFields } from '../http/fields.ts'
 import { idFrom } from '../http/request.ts'
 import { type Ctx, formOf } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
@@ -29,19 +28,18 @@ export const show = route(
     scope: 'view',
     summary: 'What one run does, asks and costs.',
     params: id,
-    query: () =>
-      z.object({ seen: maybe(200).meta({ description: 'The version that a page shows' }) }),
     response: schemas.runDetail,
     types: pageTypes,
-    outcomes: { 204: 'Nothing has changed since `seen`.', 404: 'There is no such run.' },
+    outcomes: { 404: 'There is no such run.' },
   },
-  async ({ c, params, query, send }, app) => {
+  async ({ c, params, send }, app) => {
     const { claude } = app
     const run = claude.run(idFrom(params.id))
-    if (query.seen === versionOf(run, claude.questions(run.id), app.clock.now()))
-      return c.body(null, 204)
     const page = pageOf(c, app, run)
-    const changes = formOf(c) === 'html' ? await changesOf(app, run) : ''
+    // Git is asked over SSH, and has news only after the agent has written something.
+    const readChanges = () =>
+      app.live.reuse(c, `${run.state} ${run.readBytes}`, () => changesOf(app, run))
+    const changes = formOf(c) === 'html' ? await readChanges() : ''
     return send({
       html: () => runPage(page, changes),
       text: () => runText(page),

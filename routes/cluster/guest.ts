@@ -143,7 +143,8 @@ export const showGuest = route(
       }),
     }
     return send({
-      html: () => guestPage(page),
+      // Each count of the folders loads the disk, and is audited.
+      html: () => ({ ...guestPage(page), isStill: folders !== undefined }),
       text: () => guestText(page),
       json: () => guestPageJson(page),
     })
@@ -251,16 +252,20 @@ const ask = async (
   const why = whyNotAsked(app, guest, node)
   const read = createReader(app)
   const readSlow = deferring(c, read)
-  const backups = backupsOf(app, readSlow, guest).then((got) =>
-    got.error ? got : { value: got.value.filter(({ owner }) => owner !== 'foreign') },
-  )
+  const backups = app.live
+    .reuse(c, 'backups', () => backupsOf(app, readSlow, guest))
+    .then((got) =>
+      got.error ? got : { value: got.value.filter(({ owner }) => owner !== 'foreign') },
+    )
   if (why !== undefined) {
     const not = notAsked(why)
     return { config: not, addresses: not, snapshots: not, samples: not, backups: await backups }
   }
   const [config, addresses, snapshots, samples] = await Promise.all([
     read((o) => guests.config(ref, o)),
-    guest.condition === 'running' ? readSlow((o) => guests.interfaces(ref, o)) : { value: [] },
+    guest.condition === 'running'
+      ? app.live.reuse(c, 'addresses', () => readSlow((o) => guests.interfaces(ref, o)))
+      : { value: [] },
     read((o) => guests.snapshots(ref, o)),
     read((o) => guests.rrd(ref, range, o)),
   ])

@@ -16,7 +16,7 @@ import { createRows } from '../../views/panels/guest-row.ts'
 import { shownPanels } from '../../views/panels/index.ts'
 import type { AppContext } from '../context.ts'
 import { formIn } from '../http/page-formats.ts'
-import { siteIn } from '../http/request.ts'
+import { isRefetch, siteIn } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import type { Share } from '../live/refetch-cache.ts'
@@ -123,10 +123,18 @@ export const showGuests = route(
     const snapshot = app.cluster.snapshot()
     const share = shareFor(c, app)
     const extra = {
-      ...share(`panel data ${siteIn(c)}`, () => extraOf(app, false)),
+      ...share(`panel data ${siteIn(c)} ${c.get('revision')}`, () => extraOf(app, false)),
       asked: askedOf(c),
     }
-    const view = [caller.scope, Boolean(caller.session), extra.asked, page, show, keep]
+    const view = [
+      c.get('revision'),
+      caller.scope,
+      Boolean(caller.session),
+      extra.asked,
+      page,
+      show,
+      keep,
+    ]
     const render = () => {
       const list = guestList(snapshot, extra, { ...extra.asked, page, keep: keep.split(',') })
       const first = list.rows.find((r) => r.is !== 'stopped') ?? list.rows[0]
@@ -144,9 +152,9 @@ export const showGuests = route(
   },
 )
 
-/** Only for requests that accept an answer of a second ago, as static/guest-list.js does. */
+/** Somebody who opens the page gets the state of this moment. */
 const shareFor = (c: Ctx, { live }: AppContext): Share =>
-  c.req.header('cache-control') === 'max-age=1' ? live.share : (_, make) => make()
+  isRefetch(c) ? live.share : (_, make) => make()
 
 const PANE_EVENTS = 6
 

@@ -8,15 +8,16 @@ import { type Caller, covers } from '../../lib/safety/accounts/auth.ts'
 import { isChosenDemo } from '../../lib/startup/setup/demo.ts'
 import { hudBlocks, hudPage, hudText, narrowedBlocks } from '../../views/cluster/hud.ts'
 import { terminalStrip } from '../../views/components/terminal-strip.ts'
+import { QUICK_FIGURES_S } from '../../views/live/following.ts'
 import { filterNames } from '../../views/panels/guest-filters.ts'
-import { hudGuests, isNarrowed } from '../../views/panels/hud-guests.ts'
+import { isNarrowed } from '../../views/panels/hud-guests.ts'
 import type { MissingPart } from '../../views/panels/still-to-connect.ts'
 import { hudSummary } from '../../views/wall/hud-summary.ts'
 import { stateOf } from '../api/state.ts'
 import { conversationFor } from '../chat/latest.ts'
 import type { AppContext } from '../context.ts'
 import { formIn } from '../http/page-formats.ts'
-import { type Ctx, sendHtml, sendJson, sendPage, sendText, varies } from '../http/respond.ts'
+import { type Ctx, sendJson, sendPage, sendText, varies } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { terminalFiles } from '../terminals/terminals.ts'
 import { withVoice } from '../voice/with-voice.ts'
@@ -45,10 +46,7 @@ export const showHome = route(
           .min(1)
           .default(1)
           .meta({ description: 'HTML only: the page, of 30 guests each.' }),
-        part: z
-          .string()
-          .optional()
-          .meta({ description: 'guests: only that panel, as HTML. all: every panel, as text.' }),
+        part: z.string().optional().meta({ description: 'all: every panel, as text.' }),
       }),
     response: schemas.state,
     types: pageTypes,
@@ -68,8 +66,6 @@ export const showHome = route(
       )
     // JSON contains the data of all panels.
     if (form === 'json') return sendJson(c, stateOf(app))
-    if (query.part === 'guests')
-      return sendHtml(c, hudGuests.html(hudGuests.model(snapshot, { ...extra, asked })))
     readVersions(app)
     const conversation = conversationFor(app, caller)
     let isBroken = false
@@ -92,11 +88,13 @@ export const showHome = route(
     )
     const live = conversation ? [...blocks, 'conversation' as const] : blocks
     const assets = [...JARVIS_ASSETS, 'app-icons.css']
-    if (isNarrowed(asked)) assets.push('refetch.js')
     const page = {
       title: 'Jarvis',
       body,
       whole: true,
+      // The stream pushes all of it, except searched guests.
+      isStill: !isNarrowed(asked),
+      figuresS: QUICK_FIGURES_S,
       assets,
       live,
       since: isBroken ? undefined : since,

@@ -114,6 +114,8 @@ export const showJarvis = route(
         conversation,
       ),
       whole: true,
+      // The stream pushes his ring, and his words keep step with it.
+      isStill: true,
       assets: [...JARVIS_ASSETS, ...LEAD_ASSETS],
       live,
       since,

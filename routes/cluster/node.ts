@@ -94,7 +94,8 @@ export const showNode = route(
       }),
     }
     return send({
-      html: () => nodePage(page),
+      // Each count of the folders loads the disk, and is audited.
+      html: () => ({ ...nodePage(page), isStill: folders !== undefined }),
       text: () => nodeText(page),
       json: () => nodePageJson(page),
     })
@@ -125,8 +126,8 @@ const ask = async (c: Ctx, app: AppContext, node: NodeState, range: RangeName) =
   const readSlow = deferring(c, read)
   const [status, services, disks, samples] = await Promise.all([
     read((o) => nodes.status(node.name, o)),
-    readSlow((o) => nodes.services(node.name, o)),
-    readSlow((o) => nodes.disks(node.name, o)),
+    app.live.reuse(c, 'services', () => readSlow((o) => nodes.services(node.name, o))),
+    app.live.reuse(c, 'disks', () => readSlow((o) => nodes.disks(node.name, o))),
     read((o) => nodes.rrd(node.name, range, o)),
   ])
   const hasFailure =

@@ -105,7 +105,6 @@ export const extraOf = (
       who,
       since: startedAt,
     })),
-    countJobs: () => app.jobs.open().length,
     stopped: state.pressed ? { by: state.by, at: state.at } : undefined,
     safety: safetyNow(app),
     whyProtected: whyProtected(safety),

@@ -92,7 +92,7 @@ const pageOf = async (
     snapshot.nodes.some((n) => n.name === name && n.reach === 'online'),
   )
   const [asked, samples] = await Promise.all([
-    ask(app, deferring(c, read), storage, node),
+    app.live.reuse(c, 'content', () => ask(app, deferring(c, read), storage, node)),
     node ? read((o) => app.proxmox.nodes.storageRrd(node, storage.storage, range, o)) : undefined,
   ])
   const now = app.clock.now()

@@ -29,9 +29,9 @@ import * as actionSchemas from '../cluster/schemas.ts'
 import type { AppContext } from '../context.ts'
 import { maybe } from '../http/fields.ts'
 import { formIn } from '../http/page-formats.ts'
+import { isRefetch } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'
 import { pageTypes, type Route, route } from '../http/route.ts'
-import { assetsOf } from '../http/static-files.ts'
 import { logOf, logQuery, viewOf } from '../jobs/jobs.ts'
 import { terminalFiles } from '../terminals/terminals.ts'
 import { needsSsh, panelOf, rowOf, runsIn, usageOf } from './rows.ts'
@@ -63,14 +63,14 @@ export const show = route(
   async ({ c, params: { name }, query, send }, app) => {
     const exists = app.environments?.list().some((one) => one.name === name)
     const hasFile = app.environmentFiles.list().some((file) => file.name === name)
-    if (!exists && hasFile && formIn(c) === 'html')
+    // A page that is open says that its environment is gone.
+    if (!exists && hasFile && formIn(c) === 'html' && !isRefetch(c))
       return c.redirect(paths.environmentFile(name), 303)
-    await environmentsOf(app).services.check(environmentsOf(app).named(name))
+    const { services, named } = environmentsOf(app)
+    await app.live.reuse(c, 'services', () => services.check(named(name)))
     const page = pageOf(c, app, environmentsOf(app).named(name), query.step)
     const { row } = page
-    // Updates by htmx take only the part about Claude Code.
-    const isWholePage = formIn(c) === 'html' && !c.req.header('hx-request')
-    const snapshots = isWholePage ? await snapshotsOf(app, page) : undefined
+    const snapshots = formIn(c) === 'html' ? await snapshotsOf(app, page) : undefined
     return send({
       html: () => environmentPage({ ...page, snapshots }),
       text: () => environmentText(page),
@@ -137,7 +137,6 @@ const pageOf = (
     ),
     all: panelOf(app),
     files: app.environmentFiles.list(),
-    script: assetsOf(config.root).url('environment-list.js'),
     isDemo: config.mode === 'lab',
     mayAct: covers(scope, 'operate'),
   }

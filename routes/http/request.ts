@@ -55,6 +55,9 @@ export const backTo = (c: Ctx, next: string | undefined): string =>
 export const isNavigation = ({ req }: Ctx) =>
   req.header('sec-fetch-mode') === 'navigate' || req.header('upgrade-insecure-requests') === '1'
 
+/** An open page fetches itself again (static/follow.js). */
+export const isRefetch = ({ req }: Ctx): boolean => req.header('x-refetch') === '1'
+
 /** The site that `?site=` chooses, on the routes that take it; they have refused unknown ones. */
 export const siteIn = (c: Ctx): string | undefined =>
   (c.get('route')?.bySite && c.req.query('site')?.toLowerCase()) || undefined

@@ -121,6 +121,7 @@ export const around = (c: Ctx, app: AppContext): Surroundings => {
     here: c.req.path,
     query: new URL(c.req.url).search,
     version: caller && buildOf(app),
+    revision: c.get('revision'),
     isPosted: c.req.method === 'POST',
     tourStep: Number(c.req.query('tour')) || undefined,
     look: lookOf(c),
@@ -143,6 +144,7 @@ export const around = (c: Ctx, app: AppContext): Surroundings => {
     css: assets.url('hud.css'),
     icon: assets.url('icon.svg'),
     scripts: pageScripts.map(assets.url),
+    followScript: assets.url('follow.js'),
   }
 }
 
@@ -250,5 +252,7 @@ export const sendPage = (
   { status = 200, ...page }: Omit<Page, 'around'> & { status?: Status },
 ) => {
   const assets = page.assets?.map(assetsOf(app.config.root).url)
-  return sendHtml(c, drawn({ ...page, assets, around: around(c, app) }), status)
+  // A wrong address or a refusal shows no state.
+  const isStill = page.isStill || status >= 400
+  return sendHtml(c, drawn({ ...page, isStill, assets, around: around(c, app) }), status)
 }

@@ -58,7 +58,7 @@ export const filesOfPackages = (root: string): string[] => {
 /** Scripts of every page, in this order: components.js and live.js listen for the start of htmx. */
 export const pageScripts: string[] = ['hud.js', 'htmx.js']
 /** The parts of hud.js. On a slow line, each download would take an equal share from the style sheet. */
-const hudScripts = ['page.js', 'forms.js', 'components.js', 'alpine.js', 'live.js']
+const hudScripts = ['page.js', 'forms.js', 'components.js', 'alpine.js', 'live.js', 'in-use.js']
 
 const types: Record<string, string> = {
   '.css': 'text/css; charset=utf-8',

@@ -229,7 +229,6 @@ export const change = (action: Parameters<typeof paths.incidentAction>[1]) =>
 
 /** Back to the page of the incident, or its new state. */
 export const changed = (c: Ctx, app: AppContext, given: string) => {
-  app.live.tell('incidents')
   const page = () => pageOf(c, app, find(app, given))
   return [
     paths.incident(idFrom(given)),

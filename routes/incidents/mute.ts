@@ -67,5 +67,4 @@ export const recordLeaveAlone = (
 ): void => {
   recordMute(app, by, object, change)
   app.incidents.check()
-  app.live.tell('incidents')
 }

@@ -39,7 +39,6 @@ const announce = (c: Ctx, app: AppContext, vmid: string, ms: number): void => {
   announceWork(app, vmid, ms, callerIn(c).name)
   const after = workJson(readWork(app, vmid)).until ?? 'none'
   changed(c, app, { key: `work on ${target}`, before, after, target })
-  app.live.tell('incidents')
 }
 
 const takeSnapshot = async (c: Ctx, app: AppContext, vmid: string): Promise<ExecutorResult> => {

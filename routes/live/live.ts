@@ -9,7 +9,6 @@ import { AppError } from '../../lib/base/errors.ts'
 import type { HubCounts } from '../../lib/base/live/hub.ts'
 import { panels } from '../../lib/base/urls.ts'
 import { shown } from '../../views/components/safe-text.ts'
-import type { PageEvent } from '../../views/live/updating.ts'
 import type { HttpEnv } from '../context.ts'
 import { chosenSite } from '../http/one-site.ts'
 import { isSafe } from '../http/origin.ts'
@@ -17,9 +16,10 @@ import { callerIn } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'
 import { createConversationPanels, isConversation } from './chat-feed.ts'
 import { createJobPanels, isJob } from './job-feed.ts'
-import { createPageEvents } from './page-events.ts'
 import { createFeed, type LiveContext, OPEN_PANELS } from './panel-feed.ts'
 import { createRefetchCache, type Share } from './refetch-cache.ts'
+import { createRevision, type Revision } from './revision.ts'
+import { createSlowReadings, type ReuseReading } from './slow-readings.ts'
 import { createStreams } from './streams.ts'
 import { createScreens } from './terminal-screens.ts'
 
@@ -46,8 +46,9 @@ export type Live = {
    * snapshot needs only later updates.
    */
   upTo(panels: readonly string[]): string
-  /** Tells pages of a change that has no event on the bus. */
-  tell(event: PageEvent): void
+  /** Gives each page its revision, and takes each request that may have changed something for a change. */
+  noteRevision: MiddlewareHandler<HttpEnv>
+  reuse: ReuseReading
   share: Share
   counts(): HubCounts
   /** Ends every stream; resolves when all are closed, after 1 s at most. */
@@ -55,14 +56,15 @@ export type Live = {
 }
 
 export const createLive = (app: LiveContext): Live => {
-  const feed = createFeed(app)
+  const feed = createFeed(app, () => revision.read())
   const { hub } = feed
   const streams = createStreams(app, hub)
   const screens = createScreens(app)
   const conversations = createConversationPanels(app, hub)
   const jobs = createJobPanels(app, hub)
   const refetches = createRefetchCache(app)
-  const pageEvents = createPageEvents(app, hub)
+  const revision: Revision = createRevision(app, hub)
+  const slowReadings = createSlowReadings(app)
   const checks = new Set([streams.check, screens.check])
   const recheckAll = () => {
     for (const check of checks) check()
@@ -118,7 +120,16 @@ export const createLive = (app: LiveContext): Live => {
       feed.prepare(names)
       return hub.lastId()
     },
-    tell: pageEvents.tell,
+    async noteRevision(c, next) {
+      c.set('revision', revision.read())
+      await next()
+      // The tools that a script only reads with are called by POST too; its actions have events.
+      const isOfPerson = c.get('caller')?.kind === 'person'
+      const mayChange =
+        isOfPerson || c.get('route')?.scope === 'admin' || c.get('route')?.scope === 'operate'
+      if (!isSafe(c.req.method) && mayChange && c.res.status < 400) revision.raise()
+    },
+    reuse: slowReadings.reuse,
     share: refetches.share,
     counts: hub.counts,
     async close() {
@@ -127,7 +138,8 @@ export const createLive = (app: LiveContext): Live => {
       streams.close()
       conversations.close()
       jobs.close()
-      pageEvents.close()
+      revision.close()
+      slowReadings.close?.()
       await Promise.all([screens.close(), feed.close()])
     },
   }

@@ -11,9 +11,6 @@ import { createHub, type Hub } from '../../lib/base/live/hub.ts'
 import { DEFAULT_SITE, type SiteId } from '../../lib/base/sites.ts'
 import type { HudBlock, PanelName } from '../../lib/base/urls.ts'
 import { appsSummary } from '../../views/applications/summary.ts'
-import { appsRevision } from '../../views/applications/tiles.ts'
-import { servicesRevision } from '../../views/checks/list.ts'
-import { listRevision } from '../../views/cluster/guest-list.ts'
 import { headlineOf, sentenceOf } from '../../views/cluster/headline.ts'
 import { headline } from '../../views/components/navigation.ts'
 import { drawRing } from '../../views/jarvis/ring.ts'
@@ -89,14 +86,7 @@ const forEverybody = (name: PanelName, { look, ...source }: LiveSource): LiveSou
     }),
 })
 
-const sourcesOf = (): Record<
-  | PanelName
-  | HudBlock
-  | 'sentence'
-  | `${'guests' | 'services' | 'apps'}-revision`
-  | `open-${string}`,
-  LiveSource
-> => ({
+const sourcesOf = (): Record<PanelName | HudBlock | 'sentence' | `open-${string}`, LiveSource> => ({
   'open-events': forEverybody('events', livePanel(events)),
   'open-approvals': forEverybody('approvals', livePanel(approvals)),
   'open-jarvis': forEverybody('jarvis', livePanel(jarvis)),
@@ -113,9 +103,6 @@ const sourcesOf = (): Record<
   'hud-ring': liveWords('ring', (snapshot, extra) => drawRing(snapshot, extra, 'panel')),
   ring: liveWords('ring', (snapshot, extra) => drawRing(snapshot, extra, 'screen')),
   'hud-guests': livePanel(withFiguresInTurn(hudGuests)),
-  'guests-revision': liveWords('guests-revision', listRevision),
-  'apps-revision': liveWords('apps-revision', appsRevision),
-  'services-revision': liveWords('services-revision', servicesRevision),
   nodes: livePanel(nodes),
   guests: livePanel(guests),
   storage: livePanel(storage),
@@ -133,7 +120,7 @@ const sourcesOf = (): Record<
   checks: livePanel(checks),
 })
 
-export const createFeed = (app: LiveContext): Feed => {
+export const createFeed = (app: LiveContext, readRevision: () => string): Feed => {
   const { clock, log, bus } = app
   const newSources = (): Sources => ({ ...sourcesOf(), ...wallSources(app.version) })
   const sources = newSources()
@@ -143,7 +130,7 @@ export const createFeed = (app: LiveContext): Feed => {
     clock,
     log,
     most: app.config.server.viewers,
-    beat: () => beatOf(app, watched()),
+    beat: () => beatOf(app, watched(), readRevision()),
   })
   for (const [name, { panel }] of Object.entries(sources)) hub.panel(name, panel)
   const watched = () =>
@@ -188,7 +175,7 @@ export const createFeed = (app: LiveContext): Feed => {
       hub.tell('open-incidents', String(open), { form: 'html', except: isWallKey })
     wereOpen = open
     const good = isGood(app)
-    if (good !== wasGood) hub.tell('beat', beatOf(app, watched()))
+    if (good !== wasGood) hub.tell('beat', beatOf(app, watched(), readRevision()))
     wasGood = good
   }
 
@@ -256,7 +243,7 @@ export const createFeed = (app: LiveContext): Feed => {
  * server time, time of the last reading of each panel, and whether polls succeed. While they do,
  * the browser counts the ages up by itself.
  */
-const beatOf = (app: LiveContext, sources: readonly LiveSource[]): string => {
+const beatOf = (app: LiveContext, sources: readonly LiveSource[], revision: string): string => {
   const { clock, cluster, config } = app
   const { resources } = cluster.snapshot().parts
   const at: Record<string, number | undefined> = { live: resources.at }
@@ -267,6 +254,7 @@ const beatOf = (app: LiveContext, sources: readonly LiveSource[]): string => {
   return JSON.stringify({
     now: clock.now(),
     version: buildOf(app),
+    revision,
     stopped: app.stop.state().pressed,
     good: isGood(app),
     every: config.poll.seconds * 1000,

@@ -1,4 +1,5 @@
 import { visibleTo } from '../../lib/base/hidden-commands.ts'
+import { keyOf } from '../../lib/base/keys.ts'
 import { nameRefusal } from '../../lib/base/sentences/actions.ts'
 import { jobSentence } from '../../lib/base/sentences/jobs.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -47,16 +48,17 @@ export const outcomeOf = (c: Ctx, app: AppContext, a: Approval): ApprovalOutcome
   const action = actionOf(c, app, a)
   const job = jobOf(app, a)
   const link = job ? { href: paths.job(job), text: 'View job' } : linkTo(a.target)
+  const environment = app.environments?.list().find(({ name }) => keyOf('environment', name) === a.target)?.name
   const left = stillThere({ label: shown(a.label), typed: a.typed })
   if (action?.state === 'running') {
     const since = Math.max(0, Math.round((clock.now() - action.startedAt) / 1000))
-    return { is: 'running', action: action.id, text: `Running for ${since} s.`, link }
+    return { is: 'running', action: action.id, text: `Running for ${since} s.`, link, environment }
   }
   if (action) {
     const is = action.state === 'done' || action.state === 'warnings' ? action.state : 'failed'
     const output = app.tools.action(action.id, { caller: callerIn(c) })?.output
     const seen = is === 'done' && formIn(c) === 'html' ? action.seen : undefined
-    return { is, action: action.id, text: shown(seen ?? action.text, action.state), link, output }
+    return { is, action: action.id, text: shown(seen ?? action.text, action.state), link, environment, output }
   }
   if (a.state === 'approved') return { is: 'running', text: 'Starting.', link }
   if (a.state === 'denied') {

@@ -76,7 +76,9 @@ export const show = route(
   async ({ c, caller, query, send }, app) => {
     const model = modelOf(c, app, {
       openRepair: query.repair,
-      dryRun: await tryOwnRunbook(app, query.repair, caller),
+      dryRun: await app.live.reuse(c, `try ${query.repair}`, () =>
+        tryOwnRunbook(app, query.repair, caller),
+      ),
     })
     return send({
       html: () => joinParts([machinesPage(model), protectionPart(c, app)]),

@@ -102,14 +102,9 @@ pages('an update waits while the pointer is on a button of the list', async (t) 
 pages('an error in place of an update does not replace the page', async (t) => {
   const { page } = await sitDown(t.browser, t.jarvis, paths.incidents())
   await page.route('**/incidents', (route) => route.fulfill({ status: 502, body: 'Bad gateway' }))
-  await page.evaluate(`{
-    addEventListener('htmx:finally:request', ({ detail }) => {
-      window.failed ||= detail.ctx.response?.status === 502
-    })
-  }`)
   t.jarvis.lab.scenarios.on('guest-crashed', '303')
   await t.jarvis.clock.pass(NEXT_POLL)
-  await holds(page, 'window.failed')
+  await page.getByText('This page could not be updated.').waitFor()
   assert.is(await page.locator('#open').count(), 1)
 })
 

@@ -4,6 +4,7 @@
  * While Node waits for a socket or another process, it moves as fast as real time.
  */
 import { performance } from 'node:perf_hooks'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { createScenarioClock } from '../../cli/drills/clock.ts'
 import { type Clock, hours } from '../../lib/base/clock.ts'
 import { NOON } from './clock.ts'
@@ -60,6 +61,17 @@ const pass = (ms: number, isReached: () => unknown = () => false) =>
     watchers.add(wakes)
   })
 
+/** Turns of the event loop before time moves on. A request to the simulated cluster takes about two. */
+const TURNS = 20
+
+/** Lets `ms` pass without waiting for Node to fall idle, which it never does beside a browser. */
+const rush = async (ms: number): Promise<void> => {
+  for (const end = time.monotonic() + ms; time.monotonic() < end; ) {
+    time.advance(Math.min(time.untilNext(), end - time.monotonic()))
+    for (let turn = 0; turn < TURNS; turn++) await nextTurn()
+  }
+}
+
 const clock: Clock = {
   now: () => time.now(),
   monotonic: () => time.monotonic(),
@@ -70,6 +82,7 @@ const clock: Clock = {
 export const scenario = {
   clock,
   pass,
+  rush,
   /** Moves on by `ms` at once. The timers of that time run afterwards, each once. */
   jump: (ms: number) => time.jump(ms),
   isOpen: () => users > 0,

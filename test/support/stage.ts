@@ -70,8 +70,10 @@ export const openStage = async (options: Options = {}) => {
   })
   options.prepare?.(machines.world)
   const wire = watchWire(clock.now)
+  let commands = 0
   const adapt = (connected: Connected) => {
     const exec = (host, command, more) => {
+      commands += 1
       if (typeof command !== 'string') wire.record(command.join(' '))
       return connected.ssh.exec(host, command, more)
     }
@@ -123,6 +125,8 @@ export const openStage = async (options: Options = {}) => {
     random,
     models,
     sent: wire.sent,
+    /** All commands over SSH so far, also those that only read. */
+    countCommands: () => commands,
     pass,
     /** Leaves out the polls of the next `ms`, except the last. */
     async skip(ms: number) {

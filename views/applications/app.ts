@@ -15,18 +15,13 @@ import { shown } from '../components/safe-text.ts'
 import { type IncidentLead, incidentLead, tellProblem } from '../incidents/lead.ts'
 import { type LeaveAlone, leaveAlone, leftAloneNotes } from '../incidents/leave-alone.ts'
 import type { Html } from '../layout.ts'
+import { USUAL_RELOAD_S } from '../live/reloading.ts'
 import { APP_ASSETS, openButton } from './apps.ts'
 import { type Availability, availabilityBars, SHOWN_DAYS } from './availability.ts'
 import { type HistoryEntry, historyPanel } from './history.ts'
 import { appIcon } from './icons.ts'
 import { LOG_ASSETS, logPanel } from './log.ts'
-import {
-  type ApplicationPartsView,
-  describeCheck,
-  filesPanel,
-  partRows,
-  partsPanel,
-} from './parts.ts'
+import { type ApplicationPartsView, describeCheck, filesPanel, partsPanel } from './parts.ts'
 import { type Assurance, protectionPanel } from './protection.ts'
 import { type SettingsForms, settingsForms } from './settings.ts'
 import { linkHome, nameHome, SIGNS } from './tiles.ts'
@@ -124,10 +119,6 @@ const drawTop = (m: AppState): Html => {
 <p>${glyph(SIGNS[state])}${listFacts(m).join(' · ')} · ${home}</p></div><div class="right">${drawButtons(m)}${hasLead ? '' : leaveAlone(m.leftAlone)}</div></div>${hasLead ? m.leads.map((lead) => incidentLead(lead)) : html`${drawRestart(m)}${leftAloneNotes(m.leftAlone)}`}</div>`
 }
 
-/** static/refetch.js replaces these three elements, and leaves the log and the forms alone. */
-export const appStateParts = (m: AppState): Html =>
-  html`${drawTop(m)}<ul class="app-rows" id="part-rows" hx-swap-oob="outerMorph">${partRows(m)}</ul><div id="app-usage" hx-swap-oob="outerMorph">${usageFigures(m)}</div>`
-
 const describeAvailability = ({ availability, outages }: AppPage): string => {
   if (availability.share === undefined) return 'no check has measured it'
   return outages === 0 ? 'no outage' : count(outages, 'outage')
@@ -143,11 +134,11 @@ const figuresPanel = (m: AppPage): Html =>
     body: html`<div class="app-figures"><div class="figure"><h3>${SHOWN_DAYS} days</h3><p><b>${uptimeText(m.availability.share)}</b> <span>${describeAvailability(m)}</span></p>${availabilityBars(m.availability)}</div><div id="app-usage">${usageFigures(m)}</div></div>`,
   })
 
-export const appPage = (m: AppPage, revision: Html): PageBody => ({
+export const appPage = (m: AppPage): PageBody => ({
   title: shown(m.application.name),
   assets: [...APP_ASSETS, ...LOG_ASSETS, 'updates.css'],
-  live: ['apps-revision'],
-  body: html`${drawTop(m)}${revision}<div class="app-columns"><div>${figuresPanel(m)}${m.application.services.length > 0 ? logPanel(m.application, m.mayAct, m.now) : ''}${historyPanel(m.history, m)}</div>
+  reloadS: USUAL_RELOAD_S,
+  body: html`${drawTop(m)}<div class="app-columns"><div>${figuresPanel(m)}${m.application.services.length > 0 ? logPanel(m.application, m.mayAct, m.now) : ''}${historyPanel(m.history, m)}</div>
 <div>${m.assurances.length > 0 ? protectionPanel(m.assurances, m.settings !== undefined) : ''}${m.updates ? updatePanels(m.updates, m.mayAct, m.now) : ''}${partsPanel(m)}${filesPanel(m.files, m.editor)}${m.settings ? settingsForms(m.settings) : ''}</div></div>`,
 })
 

@@ -10,6 +10,7 @@ import { shown } from '../components/safe-text.ts'
 import { columns } from '../components/text-table.ts'
 import { type IncidentLead, incidentLead, LEAD_ASSETS } from '../incidents/lead.ts'
 import type { Html } from '../layout.ts'
+import { USUAL_RELOAD_S } from '../live/reloading.ts'
 import { pager, searchForm } from '../panels/guests-search.ts'
 import type { GuestQuery } from '../panels/types.ts'
 import { type Availability, availabilityBars } from './availability.ts'
@@ -17,7 +18,7 @@ import { appIcon } from './icons.ts'
 import { countStates, nameHome, SIGNS, type Tile } from './tiles.ts'
 
 export const TILES_ON_PAGE = 100
-export const APP_ASSETS = ['apps.css', 'app-icons.css', 'refetch.js', ...LEAD_ASSETS] as const
+export const APP_ASSETS = ['apps.css', 'app-icons.css', ...LEAD_ASSETS] as const
 
 export type ListedTile = Tile & {
   address: string | undefined
@@ -101,19 +102,15 @@ const drawList = (m: AppList): Html => {
 ${m.tiles.length > 0 ? list : explainEmpty(m)}<p class="app-notes">${listNotes(m)}</p>${m.hasSsh ? ORIGIN : ''}</div>`
 }
 
-/** static/refetch.js replaces these two elements. */
-export const appListParts = (m: AppList): Html =>
-  html`${drawList(m)}<span id="apps-count" hx-swap-oob="outerMorph">${summarise(m)}</span>`
-
-export const appsPage = (m: AppList, revision: Html): PageBody => ({
+export const appsPage = (m: AppList): PageBody => ({
   title: 'Apps',
   assets: APP_ASSETS,
-  live: ['apps-revision'],
+  reloadS: USUAL_RELOAD_S,
   body: html`${head([], {
     title: m.query.only ? 'Hidden apps' : 'Apps',
     facts: [html`<span id="apps-count">${summarise(m)}</span>`],
     right: searchForm(m.query, 'apps', 'Find an app'),
-  })}${drawList(m)}${revision}`,
+  })}${drawList(m)}`,
 })
 
 export const appsText = (m: AppList): string =>

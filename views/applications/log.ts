@@ -81,11 +81,11 @@ const livePanel = (
   content: Html,
   now: number,
 ): Html => {
-  const tools = html`<form id="app-log-form" class="app-log-tools" action="${paths.appLog(application.id)}" role="search" aria-label="Log" hx-morph-skip>
+  const tools = html`<form id="app-log-form" class="app-log-tools" action="${paths.appLog(application.id)}" role="search" aria-label="Log">
 <input type="search" name="q" value="${filter.search ?? ''}" maxlength="200" placeholder="Search the log" aria-label="Search the log" autocomplete="off">
 <label class="btn"><input type="checkbox" name="errors" value="1"${filter.errorsOnly ? html` checked` : ''}>Errors only</label>
 <button class="btn" data-pause>Refresh</button></form>`
-  const body = html`<div id="app-log-body" hx-morph-skip>${content}</div>`
+  const body = html`<div id="app-log-body">${content}</div>`
   return frame(body, now, application.services.length > 1 ? 'all parts' : undefined, tools)
 }
 
@@ -110,6 +110,8 @@ export const logPage = (view: ApplicationLogView): PageBody => {
     { text: 'Log' },
   ]
   return {
+    // Its script adds the new lines.
+    isStill: true,
     title,
     assets: LOG_ASSETS,
     body: html`${head(path, { title, facts: [] })}<div class="app-log-page">${livePanel(application, filter, logLines(view), now)}</div>`,

@@ -1,5 +1,3 @@
-/** The state in which each application appears in lists. It follows the ring, so that all screens agree. */
-import { html } from 'hono/html'
 import { parseKey } from '../../lib/base/keys.ts'
 import { refIn } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -8,7 +6,6 @@ import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { StateSign as Sign } from '../components/icons.ts'
 import { shown } from '../components/safe-text.ts'
 import { isDown, isShown, listAllReadings, type RingReading } from '../jarvis/readings.ts'
-import type { Html } from '../layout.ts'
 import type { PanelData } from '../panels/types.ts'
 
 /** A ping or push check belongs to no application, and has a tile of its own. */
@@ -97,20 +94,4 @@ export const nameHome = ({ site, machine, machineName }: Hosted): string => {
 export const linkHome = ({ site, machine = '' }: Hosted): string => {
   const { kind, ref } = parseKey(machine)
   return kind === 'node' ? paths.node(refIn(site, ref)) : paths.guest(refIn(site, ref))
-}
-
-/** A repair shows its progress at this pace. */
-const PROGRESS_MS = 5000
-
-/** When this text changes, static/refetch.js fetches the changing part of /apps or of an application's page. */
-export const appsRevision = (
-  snapshot: ClusterSnapshot,
-  extra: PanelData,
-): { text: string; html: Html } => {
-  const { problems = [], clearing = [], underWay = [], now } = extra
-  const tiles = listTiles(snapshot, extra)
-  const isBusy =
-    underWay.length > 0 || clearing.length > 0 || tiles.some(({ incident }) => incident)
-  const text = `${countStates(tiles)} ${problems.length} ${extra.countJobs?.() ?? 0} ${Math.floor(now / (isBusy ? PROGRESS_MS : 60_000))}`
-  return { text, html: html`<span id="apps-revision" hidden>${text}</span>` }
 }

@@ -76,6 +76,8 @@ export const filesPage = (m: FilesPage): PageBody => {
   ]
   const up = linkButton({ text: 'Up', href: paths.backupFiles(guest, volid, folders.at(-2)?.path) })
   return {
+    // Each reading is audited.
+    isStill: true,
     title: `Files of ${guest}`,
     assets: ['backup-servers.css'],
     body: html`${head(path, { title: `Files of ${guest}`, facts: [volid] })}

@@ -27,7 +27,6 @@ import { iso, isoOr } from '../components/panel-frame.ts'
 import { domId, shown } from '../components/safe-text.ts'
 import { type Column, createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
-import { updating } from '../live/updating.ts'
 
 export type ServersPage = {
   now: number
@@ -257,10 +256,9 @@ export const serversFold = (m: ServersPage): Html => {
   const running = m.running.map(
     (label) => html`<p role="status">${glyph('working')} Running: ${shown(label)}.</p>`,
   )
-  const follows = running.length > 0 ? updating('actions', paths.backups(), '#backup-servers') : ''
   const panels =
     m.servers.length > 0 ? m.servers.map((server) => serverPanel(m, server)) : nonePanel(m.now)
-  const body = html`<div class="servers">${running}${follows}${panels}</div>`
+  const body = html`<div class="servers">${running}${panels}</div>`
   return fold('backup-servers', 'Backup servers', body, m.servers.length > 0)
 }
 

@@ -69,7 +69,7 @@ type ScheduleLine = { sentence: string; form: Html | undefined; below: Html | ''
 
 export const scheduleLine = ({ sentence, form, below }: ScheduleLine): Html => {
   const words = html`${icon('clock')}<span>${shown(sentence)}</span>`
-  return html`<div class="panel schedule-line">${form ? html`<details><summary class="when-what">${words}<span class="btn">Change</span></summary><div hx-morph-skip>${form}</div></details>` : html`<p class="when-what">${words}</p>`}${below}</div>`
+  return html`<div class="panel schedule-line">${form ? html`<details><summary class="when-what">${words}<span class="btn">Change</span></summary><div>${form}</div></details>` : html`<p class="when-what">${words}</p>`}${below}</div>`
 }
 
 export const actionForm = (ref: string, action: BackupAction, b: Button): Html =>

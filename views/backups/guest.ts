@@ -17,7 +17,7 @@ import { iso, isoOr } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
-import { updating } from '../live/updating.ts'
+import { USUAL_RELOAD_S } from '../live/reloading.ts'
 import { actionForm, backingUp, backUpForm, LABELS, named, select, skipTicks } from './forms.ts'
 import {
   nextWords,
@@ -161,7 +161,7 @@ const restoreForm = (m: GuestBackupsPage, found: readonly ListedBackup[]): Html 
   const chosen = (good ?? own[0])?.volid
   // A browser would choose the first.
   if (!chosen) choices.unshift({ value: '', text: 'Choose one' })
-  return html`<form method="post" action="${paths.backupAction(ref, 'restore')}" class="backup-form" id="restore-${found.length}" hx-morph-skip>${select('restore-backup', 'backup', 'Backup', choices, chosen)}${select('restore-storage', 'storage', 'Storage for the new guest or copy', [{ value: '', text: 'where its disks were' }, ...m.storages.map(named)])}${skipTicks('restore', m.checks, [])}
+  return html`<form method="post" action="${paths.backupAction(ref, 'restore')}" class="backup-form">${select('restore-backup', 'backup', 'Backup', choices, chosen)}${select('restore-storage', 'storage', 'Storage for the new guest or copy', [{ value: '', text: 'where its disks were' }, ...m.storages.map(named)])}${skipTicks('restore', m.checks, [])}
 <div class="steps">${
     // Enter in a field presses the first button, so that is the one that changes nothing.
     m.name === undefined
@@ -173,7 +173,7 @@ const restoreForm = (m: GuestBackupsPage, found: readonly ListedBackup[]): Html 
 
 const pruneForm = ({ ref }: GuestBackupsPage, found: readonly ListedBackup[]): Html => {
   const storages = [...new Set(found.map(({ storage }) => storage))]
-  return html`<form method="post" action="${paths.backupAction(ref, 'prune')}" class="backup-form" hx-morph-skip>${select('prune-storage', 'storage', 'Storage', storages.map(named))}${PERIODS.map((name) => field({ id: `prune-${name}`, name, label: LABELS[name] }))}
+  return html`<form method="post" action="${paths.backupAction(ref, 'prune')}" class="backup-form">${select('prune-storage', 'storage', 'Storage', storages.map(named))}${PERIODS.map((name) => field({ id: `prune-${name}`, name, label: LABELS[name] }))}
 <div class="steps">${button({ text: 'Preview…' })}</div><p class="note">Without a number, the retention of the storage counts. The last good backup always stays.</p></form>`
 }
 
@@ -215,6 +215,7 @@ export const guestBackupsPage = (m: GuestBackupsPage): PageBody => {
   })
   const canUse = mayAct && found.length > 0
   return {
+    reloadS: USUAL_RELOAD_S,
     title: `Backups of ${title}`,
     assets: ['backups.css'],
     body: html`${head([{ text: 'Backups', href: paths.backups() }, { text: title }], { title })}
@@ -224,7 +225,7 @@ ${exists ? storedPanel('state', 'State', html`${pairs(factsOf(m))}${steps}`) : '
     : ''
 }${canUse ? storedPanel('restore', 'Restore', restoreForm(m, found)) : ''}${list}${
   canUse && exists ? storedPanel('prune', 'Prune', pruneForm(m, found)) : ''
-}${updating('backups', paths.guestBackups(ref))}`,
+}`,
   }
 }
 

@@ -20,7 +20,7 @@ import { isoOr } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import { type Column, createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
-import { updating } from '../live/updating.ts'
+import { USUAL_RELOAD_S } from '../live/reloading.ts'
 import { backupJson } from '../panels/backups.ts'
 import { type DeletedRow, deletedJson, deletedLines, deletedPanel } from './deleted.ts'
 import { actionForm, backingUp, backUpForm } from './forms.ts'
@@ -212,11 +212,12 @@ export const backupsPage = (m: BackupsPage, servers: Html | '' = ''): PageBody =
       : ''
   }`
   return {
+    reloadS: USUAL_RELOAD_S,
     title: 'Backups',
     assets: ['backups.css', 'backup-servers.css'],
     body: html`${head([], { title: 'Backups' })}
 ${schedulesHtml(m.schedules, m.mayAct)}${storedPanel('restorable', 'Can I get it back?', list)}${deletedPanel(m)}${servers}
-${updating('backups', `${paths.backups()}?from=${m.from}`, '#restorable')}${formLinks([
+${formLinks([
   { text: 'text', href: `${paths.backups()}?as=text` },
   { text: 'JSON', href: `${paths.backups()}?as=json` },
 ])}`,

@@ -1,6 +1,5 @@
 /** Checks and Docker containers in one list, which the server searches, sorts and cuts into pages. */
 import { html } from 'hono/html'
-import { seconds } from '../../lib/base/clock.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import { panel } from '../components/panel.ts'
 import type { Html } from '../layout.ts'
@@ -9,7 +8,7 @@ import { type Chip, chipLinks } from '../panels/guest-filters.ts'
 import { pageOf, pager, withWords } from '../panels/guests-search.ts'
 import type { GuestQuery, PanelData } from '../panels/types.ts'
 import { type Containers, joinContainers, unseenNote } from './containers.ts'
-import { judged, signs, summaryOf } from './state.ts'
+import { signs } from './state.ts'
 
 export type ServiceList = {
   snapshot: ClusterSnapshot
@@ -19,8 +18,6 @@ export type ServiceList = {
 }
 
 const PAGE_SIZE = 100
-/** Response times and containers follow at this pace; the status of a check follows at once. */
-const REFRESH_MS = seconds(15)
 
 const chips: Chip<ServiceRow>[] = [
   { name: 'all', text: 'All', has: () => true },
@@ -28,15 +25,6 @@ const chips: Chip<ServiceRow>[] = [
   { name: 'checks', text: 'Checks', has: ({ source }) => source !== undefined },
   { name: 'docker', text: 'Docker', has: ({ container }) => container !== undefined },
 ]
-
-/** All that the live stream sends for this list. When it changes, static/refetch.js fetches its page. */
-export const servicesRevision = (
-  snapshot: ClusterSnapshot,
-  extra: PanelData,
-): { text: string; html: Html } => {
-  const text = `${summaryOf(judged(snapshot, extra))} ${extra.problems?.length} ${Math.floor(extra.now / REFRESH_MS)}`
-  return { text, html: html`<span id="services-revision" hidden>${text}</span>` }
-}
 
 export const serviceList = ({ snapshot, extra, query, containers }: ServiceList): Html => {
   const { rows: checked, frame } = checks.model(snapshot, extra)

@@ -13,9 +13,11 @@ import { check, field } from '../components/field.ts'
 import { panel } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
+import { QUICK_FIGURES_S } from '../live/following.ts'
+import { USUAL_RELOAD_S } from '../live/reloading.ts'
 import { searchForm } from '../panels/guests-search.ts'
 import { storedPanel } from './form.ts'
-import { type ServiceList, serviceList, servicesRevision } from './list.ts'
+import { type ServiceList, serviceList } from './list.ts'
 import { proposalsForm } from './proposals.ts'
 
 /** What only an admin gets. `keyName` is free for a new link to the status page. */
@@ -27,8 +29,9 @@ export type ServicesAdmin = {
 
 export const servicesPage = (list: ServiceList, admin: ServicesAdmin | undefined): PageBody => ({
   title: 'Checks',
-  assets: ['checks.css', 'refetch.js'],
-  live: ['services-revision'],
+  assets: ['checks.css'],
+  reloadS: USUAL_RELOAD_S,
+  figuresS: QUICK_FIGURES_S,
   body: html`${head([{ text: 'Checks' }], {
     title: 'Checks',
     right: html`${searchForm(list.query, 'services', 'Name, guest, address')}${linkButton({ text: 'Status page', href: admin ? '#status-page' : paths.statusPage() })}${
@@ -37,7 +40,7 @@ export const servicesPage = (list: ServiceList, admin: ServicesAdmin | undefined
         : ''
     }`,
   })}
-${serviceList(list)}${servicesRevision(list.snapshot, list.extra).html}
+${serviceList(list)}
 ${admin?.proposals.length ? proposalsPanel(admin.proposals, list) : ''}
 ${admin ? storedPanel('status-page', 'Status page', statusPageForm(list.extra.checks?.() ?? [], admin)) : ''}
 ${formLinks([

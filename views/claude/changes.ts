@@ -34,6 +34,8 @@ export const changesPage = (
     ? { text: 'Unified', href: paths.claudeChanges(run.id) }
     : { text: 'Side by side', href: `${paths.claudeChanges(run.id)}?view=split` }
   return {
+    // A diff must not change under its reviewer.
+    isStill: true,
     title: 'Changes',
     body: html`${head(path, { title: 'Changes', facts: [factsOf(changes)], right: files.length > 0 ? linkButton(otherView) : undefined })}
 ${isCut ? html`<p class="note">The diff is truncated; <a href="${paths.claudeChanges(run.id, 'patch')}">the patch</a> is complete, up to 10 MB.</p>` : ''}

@@ -56,22 +56,22 @@ const contentOf = ({ input, tool }: AskedQuestion): Html | '' => {
 const isShort = (text: string) => text.length <= 400 && text.split('\n').length <= 8
 
 const folded = (title: string, text: string): Html =>
-  html`<details${isShort(text) ? html` open` : ''} hx-morph-skip><summary>${title}</summary><pre tabindex="0">${shownLines(text)}</pre></details>`
+  html`<details${isShort(text) ? html` open` : ''}><summary>${title}</summary><pre tabindex="0">${shownLines(text)}</pre></details>`
 
 const hidden = (q: AskedQuestion) =>
   html`<input type="hidden" name="question" value="${q.request}">`
 
 /** Two forms, because Enter in a field presses the first button of its form. */
 const permissionForm = (q: AskedQuestion): Html =>
-  html`<form method="post" action="${paths.claudeAction(q.run, 'answer')}" hx-morph-skip>${hidden(q)}
+  html`<form method="post" action="${paths.claudeAction(q.run, 'answer')}">${hidden(q)}
 <div class="two">${button({ text: 'Allow', kind: 'primary', name: 'answer', value: 'allow' })}<button class="btn" form="refuse-${idOf(q)}">Deny</button></div>${q.tool === 'ExitPlanMode' ? '' : button({ text: `Allow ${FOR_RUN[q.tool] ?? 'this'} for this run`, name: 'answer', value: 'allow-run' })}</form>
-<form method="post" action="${paths.claudeAction(q.run, 'answer')}" id="refuse-${idOf(q)}" hx-morph-skip>${hidden(q)}<input type="hidden" name="answer" value="refuse">
+<form method="post" action="${paths.claudeAction(q.run, 'answer')}" id="refuse-${idOf(q)}">${hidden(q)}<input type="hidden" name="answer" value="refuse">
 <div class="field"><label for="why-${idOf(q)}">Or deny, and tell Claude what to do instead</label><input id="why-${idOf(q)}" name="text" maxlength="4000" autocomplete="off"></div></form>`
 
 const idOf = ({ run, request }: AskedQuestion) => `${run}-${encodeURIComponent(shown(request))}`
 
 const choiceForm = (q: AskedQuestion): Html =>
-  html`<form method="post" action="${paths.claudeAction(q.run, 'answer')}" hx-morph-skip>${hidden(q)}${q.choices.map(
+  html`<form method="post" action="${paths.claudeAction(q.run, 'answer')}">${hidden(q)}${q.choices.map(
     (choice, i) =>
       html`<fieldset><legend>${shown(choice.question)}</legend>${choice.options.map(
         (option) =>

@@ -16,6 +16,7 @@ import { panel } from '../components/panel.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown, shownLines } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
+import { USUAL_RELOAD_S } from '../live/reloading.ts'
 import { changesPanel } from './changes.ts'
 import { questionCard, questionLine } from './question.ts'
 import { factPanels } from './run-facts.ts'
@@ -29,9 +30,7 @@ import {
   signOf,
   stored,
   titleOf,
-  updating,
   usd,
-  versionOf,
 } from './state.ts'
 
 export type RunPage = {
@@ -61,9 +60,9 @@ export const runPage = (m: RunPage, changes: RepositoryChanges | string): PageBo
     { text: agentOf(run.options).name, href: paths.claude() },
     { text: shown(run.environment) },
   ]
-  const newer = `${paths.claudeRun(run.id)}?seen=${versionOf(run, m.questions, m.now)}`
   return {
     title: titleOf(run),
+    reloadS: run.endedAt === undefined ? USUAL_RELOAD_S : 0,
     assets: ['claude-run.css', 'question.css'],
     body: html`${head(path, {
       sign: { state, label },
@@ -71,8 +70,7 @@ export const runPage = (m: RunPage, changes: RepositoryChanges | string): PageBo
       facts: [`${label}, ${took}, ${describeCost(run)}`],
       right: mainAction(m),
     })}
-<div class="columns claude-run" id="run"><div>${recap(m)}${openOf(m).map((q) => questionCard(q, m))}${stepsPanel(m)}</div><div>${changesPanel(run, changes, m.now)}</div><div>${factPanels(m)}</div></div>
-${run.endedAt === undefined ? html`${updating(newer)}<noscript><p><a href="${paths.claudeRun(run.id)}">Update this page</a></p></noscript>` : ''}`,
+<div class="columns claude-run" id="run"><div>${recap(m)}${openOf(m).map((q) => questionCard(q, m))}${stepsPanel(m)}</div><div>${changesPanel(run, changes, m.now)}</div><div>${factPanels(m)}</div></div>`,
   }
 }
 
@@ -174,7 +172,7 @@ const stepItem = (step: ClaudeStep, m: RunPage): Html => {
 const messageForm = ({ id, queued, options }: ClaudeRun): Html | '' =>
   options.inTerminal
     ? ''
-    : html`${queued ? html`<p class="note" role="status">This waits for the end of the run: ${shown(queued.text)}</p>` : ''}<form method="post" action="${paths.claudeAction(id, 'resume')}" class="claude-new" id="message-${id}" hx-morph-skip>
+    : html`${queued ? html`<p class="note" role="status">This waits for the end of the run: ${shown(queued.text)}</p>` : ''}<form method="post" action="${paths.claudeAction(id, 'resume')}" class="claude-new" id="message-${id}">
 <div class="field"><label for="message">Tell ${agentOf(options).shortName} what to do afterwards</label><textarea id="message" name="prompt" class="input" rows="2" required></textarea></div>${button({ text: 'Queue the message' })}</form>`
 
 const nextForm = (run: ClaudeRun): Html => {

@@ -17,6 +17,7 @@ import { panel, says } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
+import { USUAL_RELOAD_S } from '../live/reloading.ts'
 import { loginLine } from './login-line.ts'
 import { questionCard, questionLine } from './question.ts'
 import {
@@ -29,7 +30,6 @@ import {
   signs,
   stored,
   titleOf,
-  updating,
   usd,
 } from './state.ts'
 
@@ -55,12 +55,12 @@ export type RunsPage = {
 type Listed = ShownTarget & { login: LoginStatus | undefined }
 
 export const runsPage = (m: RunsPage): PageBody => ({
+  reloadS: m.runs.some((run) => run.endedAt === undefined) ? USUAL_RELOAD_S : 0,
   title: 'Claude Code',
   assets: ['question.css'],
   body: html`${head([{ text: 'Claude Code' }], { title: 'Claude Code', facts: [factsOf(m)] })}
 <div class="columns aside" id="claude"><div>${m.questions.map((q) => questionCard(q, { ...m, where: whereOf(q, m) }))}${m.mayAct ? newPanel(m) : ''}${runsPanel(m)}</div>
 <div>${environmentsPanel(m)}</div></div>
-${m.runs.some((run) => run.endedAt === undefined) ? updating(paths.claude(m.chosen)) : ''}
 ${formLinks([
   { text: 'text', href: paths.claude({ as: 'text' }) },
   { text: 'JSON', href: paths.claude({ as: 'json' }) },
@@ -115,7 +115,7 @@ const newForm = (m: RunsPage): Html => {
   const hasOtherAgent = targets.some(({ settings }) => agentOf(settings).id !== 'claude')
   const saved = new Map(Object.entries(target.settings.prompts))
   const prompt = saved.get(chosen.saved ?? '') ?? ''
-  return html`<form method="post" action="${paths.claude()}" class="claude-new" hx-morph-skip>
+  return html`<form method="post" action="${paths.claude()}" class="claude-new">
 <div class="field"><label for="environment">Environment</label><select id="environment" name="environment">${targets.map(
     (t) =>
       html`<option value="${t.name}"${t === target ? html` selected` : ''}>${placeOf(t.name, t.settings)}</option>`,
@@ -178,7 +178,7 @@ const runsBody = (m: RunsPage): Html => {
       words: (n: string) => count(Number(n), 'day'),
     },
   ]
-  return html`<div hx-morph-skip>${filterForm(paths.claude(), filters, isFiltered)}</div>
+  return html`<div>${filterForm(paths.claude(), filters, isFiltered)}</div>
 ${m.runs.length === 0 ? nothing('No run matches.') : table(m).html(m.runs)}
 ${m.hasOlder ? html`<p><a href="${paths.claude({ ...m.chosen, before: m.runs.at(-1)?.id })}">Older runs</a></p>` : ''}`
 }

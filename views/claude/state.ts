@@ -9,31 +9,12 @@ import type { StateSign } from '../components/icons.ts'
 import { iso, isoOr } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
-import { updating as updatingOn } from '../live/updating.ts'
 
 /** An environment with what it has spent today, in US dollars. */
 export type ShownTarget = ClaudeTarget & { today: { spent: number; limit: number; forRun: number } }
 
 /** For panels of what Jarvis stores itself, which has no age. */
 export const stored = { limit: Number.POSITIVE_INFINITY, state: 'fresh' } as const
-
-/** Updates `part` (a selector) when a run changes. */
-export const updating = (href: string, part?: string): Html => updatingOn('runs', href, part)
-
-/** Changes with everything that the page of a run shows, and once a minute. */
-export const versionOf = (
-  run: ClaudeRun,
-  questions: readonly ClaudeQuestion[],
-  now: number,
-): string =>
-  [
-    run.state,
-    run.readBytes,
-    run.usd,
-    run.queued?.text.length ?? 0,
-    questions.filter((q) => q.answer).length,
-    Math.floor(now / 60_000),
-  ].join('_')
 
 export const actionForm = (
   run: ClaudeRun,

@@ -11,7 +11,6 @@ import { glyph, type Icon, icon } from '../components/icons.ts'
 import { panel } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
-import { updating } from '../live/updating.ts'
 import { PAGE_LIMIT_MS } from './loaded.ts'
 
 /** The actions that the tools offer for a guest. */
@@ -123,7 +122,7 @@ export const powerButtons = (d: GuestActionsView): Html[] =>
 
 /** The running action, or why none of the power buttons works. */
 export const powerNote = (d: GuestActionsView): Html | '' => {
-  if (d.busy) return underWay(d.vmid, d.busy)
+  if (d.busy) return underWay(d.busy)
   const offers = offersOf(d, POWER)
   if (offers.length === 0 || offers.some(({ whyNot }) => whyNot === undefined)) return ''
   const reasons = new Set(offers.map(({ whyNot }) => shown(whyNot)))
@@ -141,9 +140,8 @@ export const actionsPanel = (d: GuestActionsView, m: Moment): Html =>
     body: html`<ul class="actions">${offersOf(d, OTHERS).map((offer) => action(d, offer, m))}</ul>`,
   })
 
-/** The page updates itself while an action runs. */
-const underWay = (vmid: string, busy: string) =>
-  html`<p class="under-way" role="status">${glyph('working')} It is ${shown(busy)}.</p>${updating('actions', paths.guest(vmid))}`
+const underWay = (busy: string) =>
+  html`<p class="under-way" role="status">${glyph('working')} It is ${shown(busy)}.</p>`
 
 const formOf = ({ vmid }: GuestActionsView, verb: GuestAction): Html => {
   const { text, icon: name, danger } = labels[verb]

@@ -9,6 +9,8 @@ import { section } from '../components/panel-frame.ts'
 import type { Frame } from '../components/panel-state.ts'
 import { type Column, createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
+import { QUICK_FIGURES_S } from '../live/following.ts'
+import { USUAL_RELOAD_S } from '../live/reloading.ts'
 import { filterChips, filtered } from '../panels/guest-filters.ts'
 import { actionButton } from '../panels/guest-menu.ts'
 import { createRows, type GuestRow } from '../panels/guest-row.ts'
@@ -34,7 +36,6 @@ export type GuestList = {
   /** How many guests match, on all pages. */
   found: number
   rows: GuestRow[]
-  revision: Html
 }
 
 export const guestList = (
@@ -57,20 +58,10 @@ export const guestList = (
     all,
     found: found.length,
     rows: [...onPage].slice(0, PAGE_SIZE).map((r) => fullRow(r.source)),
-    revision: listRevision(snapshot, extra).html,
   }
 }
 
 const urgency = ({ sign: [state] }: GuestRow) => ['unknown', 'attention', 'failed'].indexOf(state)
-
-/** All that the live stream sends for this list. When it changes, static/guest-list.js fetches its page. */
-export const listRevision = ({ parts: { guests } }: ClusterSnapshot, extra: PanelData) => {
-  const counts = [extra.underWay, extra.waiting, extra.problems, extra.downChecks].map(
-    (list) => list?.length,
-  )
-  const text = [guests.at, guests.failure?.kind, extra.stopped?.at, ...counts].join()
-  return { text, html: html`<span id="guests-revision" hidden>${text}</span>` }
-}
 
 const checkbox = (r: Drawn<GuestRow>): Html | '' => {
   if (r.verbs.length === 0) return ''
@@ -123,9 +114,9 @@ export const guestListPage = (
 ): PageBody => ({
   title: 'Guests',
   assets: ['guest-list.css', 'guest-list.js'],
-  live: ['guests-revision'],
+  reloadS: USUAL_RELOAD_S,
+  figuresS: QUICK_FIGURES_S,
   body: html`<div class="list-tools">${subject({ title: 'Guests' })}${searchForm(list.query)}${filterChips(list.all, list.query)}</div>
-<p id="list-failure" class="banner" role="alert" hidden>The list could not be updated. It shows an earlier state.</p>
 <div class="list-and-pane"><div>${listPanel(list, mayAct)}${mayAct ? selectionBar() : ''}</div>
-<div id="pane">${pane}</div></div>${list.revision}`,
+<div id="pane">${pane}</div></div>`,
 })

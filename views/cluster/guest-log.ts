@@ -38,7 +38,7 @@ export const logPanel = (guest: GuestState, now: number): Html => {
   const ref = guestRef(guest)
   return frame(
     now,
-    html`<div hx-get="${paths.guestLog(ref, { lines: String(PANEL_LINES) })}" hx-trigger="intersect once" hx-select="#log > .body > *" hx-swap="outerHTML" hx-status:4xx="swap:none" hx-status:5xx="swap:none">${nothing('The log has not been read yet.')}</div>`,
+    html`<div hx-get="${paths.guestLog(ref, { lines: String(PANEL_LINES) })}" hx-trigger="intersect once" hx-select="#log > .body > *" hx-swap="innerHTML" hx-status:4xx="swap:none" hx-status:5xx="swap:none">${nothing('The log has not been read yet.')}</div>`,
     html`<a href="${paths.guestLog(ref)}">Open the log</a>`,
   )
 }
@@ -62,6 +62,8 @@ export const logPage = ({ guest, container, lines, now }: GuestLog): PageBody =>
   const href = container ? paths.guestDockerLog(ref, { container }) : paths.guestLog(ref)
   const right = linkButton({ text: 'Refresh', href })
   return {
+    // Each reading is audited.
+    isStill: true,
     title,
     assets: ['guest.css'],
     body: html`${head(path, { title, facts, right })}${frame(now, linesOf(lines))}`,

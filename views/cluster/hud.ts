@@ -11,13 +11,12 @@ import { panel, says } from '../components/panel.ts'
 import { drawRing } from '../jarvis/ring.ts'
 import { type BriefingView, jarvisPanel } from '../jarvis/screen.ts'
 import type { Html } from '../layout.ts'
-import { hudGuests, isNarrowed } from '../panels/hud-guests.ts'
+import { hudGuests } from '../panels/hud-guests.ts'
 import { shownPanels } from '../panels/index.ts'
 import { noticed } from '../panels/noticed.ts'
 import { type MissingPart, stillToConnect } from '../panels/still-to-connect.ts'
 import type { PanelData } from '../panels/types.ts'
 import { workspaces } from '../panels/workspaces.ts'
-import { listRevision } from './guest-list.ts'
 import { headlineOf, sentenceOf, stepWords } from './headline.ts'
 
 /** The panels of the page, which update live. */
@@ -40,15 +39,8 @@ export const hudBlocks = [
   'hud-checks',
 ] as const satisfies LiveName[]
 
-/** The same with searched guests, which static/refetch.js fetches. */
-export const narrowedBlocks = [
-  ...hudPanels,
-  'hud-ring',
-  'guests-revision',
-  'noticed',
-  'workspaces',
-  'hud-checks',
-] as const satisfies LiveName[]
+/** Searched guests differ by viewer, so they come with the page. */
+export const narrowedBlocks = hudBlocks.filter((name) => name !== 'hud-guests')
 
 /** Logs the error of a panel that failed to render and returns its number. */
 export type PanelErrorLogger = (name: PanelName, error: unknown) => string
@@ -83,8 +75,6 @@ export const hudPage = (
   const jarvis = attempt('jarvis', () =>
     jarvisPanel(drawRing(snapshot, extra, 'panel').html, briefing()),
   )
-  const revision =
-    extra.asked && isNarrowed(extra.asked) ? [listRevision(snapshot, extra).html] : []
   const toConnect = missing.length > 0 ? [stillToConnect(missing, extra.now)] : []
   return hud({
     ...headlineOf(snapshot, extra),
@@ -97,7 +87,6 @@ export const hudPage = (
       guests,
       workspaces(extra).html,
       [draw('storage'), draw('tasks')],
-      ...revision,
     ],
     side: [jarvis, ...toConnect, noticed(extra)],
     conversation: conversation && conversationPanel(conversation, extra.now),

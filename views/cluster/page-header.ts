@@ -3,6 +3,7 @@ import { html } from 'hono/html'
 import type { LiveName } from '../../lib/base/urls.ts'
 import { glyph, type StateSign } from '../components/icons.ts'
 import type { Html } from '../layout.ts'
+import type { Following } from '../live/following.ts'
 
 export type Crumb = { text: string; href?: string | undefined }
 
@@ -42,7 +43,7 @@ export const pairLines = (rows: readonly [string, string][]): string[] => {
 }
 
 /** A page without its frame. */
-export type PageBody = {
+export type PageBody = Following & {
   title: string
   body: Html
   /** Scripts and style sheets in static/ that only this page needs. */

@@ -70,7 +70,7 @@ const tools = (): Html => html`<div class="tools">
 </div>`
 
 export const terminalStrip = ({ files, tabs, open, empty }: Strip): Html =>
-  html`<section id="terminal" class="panel terminal" aria-label="Terminal" data-xterm="${files.xterm}" data-css="${files.css}"
+  html`<section id="terminal" class="panel terminal" aria-label="Terminal" hx-morph-skip data-xterm="${files.xterm}" data-css="${files.css}"
   data-fit="${files.fit}" data-search="${files.search}" data-links="${files.links}"${open ? html` data-id="${open.id}" data-mode="${open.mode}"` : ''}>
 <div class="body">
 <nav class="tabs" aria-label="Terminals">${tabs.map(tab)}<a class="new" href="${paths.terminals()}" title="New terminal"

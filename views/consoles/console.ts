@@ -41,6 +41,7 @@ export const consolePage = (m: ConsolePage): PageBody => {
   ]
   const subject = { number: vmid, title: name, facts: [`console, on ${shown(node)}`] }
   return {
+    isStill: true,
     title: `Console of ${vmid} ${name}`,
     body: html`${head(crumbs, subject)}${m.isConfigured ? workspace(m) : missingRole(m)}`,
   }

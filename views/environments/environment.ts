@@ -14,7 +14,6 @@ import type { EnvironmentFile } from '../../lib/workspaces/environments/files/en
 import type { TerminalWithViewers } from '../../lib/workspaces/terminals/terminals.ts'
 import { block } from '../account/block.ts'
 import { questionCard } from '../claude/question.ts'
-import { updating } from '../claude/state.ts'
 import { formLinks } from '../cluster/filters.ts'
 import type { Got } from '../cluster/loaded.ts'
 import { type HeaderFact, head, type PageBody, pairLines, pairs } from '../cluster/page-header.ts'
@@ -26,7 +25,12 @@ import { type TerminalFiles, terminalStrip } from '../components/terminal-strip.
 import { jobActions, logPanel } from '../jobs/job.ts'
 import { jobSteps, signOf } from '../jobs/steps.ts'
 import type { Html } from '../layout.ts'
-import { type EnvironmentList, environments as listPanel } from '../panels/environments.ts'
+import { USUAL_RELOAD_S } from '../live/reloading.ts'
+import {
+  type EnvironmentList,
+  environments as listPanel,
+  markCurrent,
+} from '../panels/environments.ts'
 import { filesBlock } from './list.ts'
 import { applyForm, differenceList } from './plan.ts'
 import { runLine, runsBlock } from './runs.ts'
@@ -64,10 +68,9 @@ export type EnvironmentPage = {
   terminal: { files: TerminalFiles; open: TerminalWithViewers | undefined } | undefined
   runs: readonly ClaudeRun[]
   questions: readonly AskedQuestion[]
-  /** For the column that leads to the others, with the URL of its script. */
+  /** For the column that leads to the others. */
   all: EnvironmentList
   files: readonly EnvironmentFile[]
-  script: string
   services: readonly HostedServiceRow[]
   mayAct: boolean
   isDemo: boolean
@@ -84,14 +87,14 @@ export const environmentPage = (m: EnvironmentPage): PageBody => {
   const isChanging = isWorking || row.state === 'starting'
   return {
     title: name,
-    assets: ['question.css', ...(isChanging ? ['environment-job.js'] : [])],
-    ...(isChanging && !m.step && { reloadS: 5 }),
+    assets: ['question.css'],
+    reloadS: isChanging && !m.step ? 5 : USUAL_RELOAD_S,
     live: job
       ? [
           `job-${job.id}`,
           ...(isWorking && !m.step && !m.isLogHidden ? [`job-log-${job.id}` as const] : []),
         ]
-      : ['environments'],
+      : [],
     body: html`${head([{ text: 'Environments', href: paths.environments() }, { text: name }], {
       sign: { state, label },
       title: name,
@@ -102,7 +105,7 @@ export const environmentPage = (m: EnvironmentPage): PageBody => {
         lease ?? '',
       ].filter(Boolean),
     })}
-${job ? atWork(m, job) : atRest(m)}${isChanging ? reloadMark(row) : ''}
+${job ? atWork(m, job) : atRest(m)}
 ${formLinks([
   { text: 'text', href: `${paths.environment(name)}?as=text` },
   { text: 'JSON', href: `${paths.environment(name)}?as=json` },
@@ -124,10 +127,9 @@ const atWork = (m: EnvironmentPage, job: Job): Html =>
 
 const atRest = (m: EnvironmentPage): Html => {
   const { job, environment } = m.row
-  return html`<div class="columns environment job"><div class="which">${listPanel.html(m.all)}${filesBlock(m)}${usageBlock(m)}</div>
+  return html`<div class="columns environment job"><div class="which">${listPanel.html(markCurrent(m.all, environment.name))}${filesBlock(m)}${usageBlock(m)}</div>
 <div>${m.row.state === 'gone' ? goneBlock(m) : ''}${terminalPart(m)}${environment.settings.claude ? html`${claudePart(m)}${taskForm(m)}` : ''}${job ? lastJob(m, job) : ''}</div>
-<div>${sidePart(m)}</div></div>
-<script type="module" src="${m.script}"></script>`
+<div>${sidePart(m)}</div></div>`
 }
 
 const goneBlock = ({ isDemo }: EnvironmentPage): Html =>
@@ -137,11 +139,9 @@ const goneBlock = ({ isDemo }: EnvironmentPage): Html =>
     html`<p>${isDemo ? 'In demo mode, containers end when Jarvis stops.' : 'Proxmox no longer lists it.'} Press Forget, then build it again from its file.</p>`,
   )
 
-/** Updates itself while a run is open, without touching the terminal. */
 const claudePart = (m: EnvironmentPage): Html => {
-  const { name } = m.row.environment
   const isOpen = m.runs.some(({ endedAt }) => endedAt === undefined)
-  return html`<div id="claude-here">${m.questions.map((question) => questionCard(question, m))}${runsBlock({ ...m, mayAct: false })}${isOpen ? updating(paths.environment(name), '#claude-here') : ''}</div>`
+  return html`<div id="claude-here"${isOpen ? html` data-running` : ''}>${m.questions.map((question) => questionCard(question, m))}${runsBlock({ ...m, mayAct: false })}</div>`
 }
 
 const taskForm = ({ row, mayAct }: EnvironmentPage): Html | '' =>
@@ -170,10 +170,6 @@ const lastJob = (m: EnvironmentPage, job: Job): Html =>
 
 const sidePart = (m: EnvironmentPage): Html =>
   html`${changedFileBlock(m)}${m.services.length > 0 ? servicesBlock(m.services, m.mayAct) : ''}${m.mayAct ? actionsBlock(m.row) : ''}${m.snapshots ? snapshotsPanel(m.snapshots, m.row.environment, m) : ''}${aboutBlock(m)}${jobsBlock(m)}`
-
-/** For environment-job.js. A deleted environment has no page to reload. */
-const reloadMark = ({ job }: EnvironmentRow): Html =>
-  html`<div hidden data-reload-after-job${job?.kind === 'environment-destroy' ? html` data-after-success="${paths.environments()}"` : ''}></div>`
 
 const terminalPart = ({ terminal, row: { environment } }: EnvironmentPage): Html | '' => {
   if (!terminal) return ''

@@ -46,6 +46,7 @@ export const filePage = (m: FilePage): PageBody => {
   // A file without a valid name is listed with its ending.
   const title = name.includes('.') ? shown(name) : `${name}.yaml`
   return {
+    isStill: true,
     title,
     body: html`${head([{ text: 'Environments', href: paths.environments() }, { text: title }], {
       title,

@@ -55,6 +55,8 @@ const serviceItem = (row: HostedServiceRow, mayOpen: boolean): Html => {
 
 /** Seen for a moment, or by browsers that do not follow a refresh. */
 export const openingPage = ({ name, environment }: HostedService, href: string): PageBody => ({
+  // Each load makes a ticket, and is audited.
+  isStill: true,
   title: `${name} in ${environment.name}`,
   body: html`<div class="narrow"><h1>Opening ${name} in ${environment.name}</h1>
 <div class="steps">${linkButton({ text: 'Continue', kind: 'primary', href })}</div></div>`,

@@ -63,6 +63,7 @@ export const legendPage = (): PageBody => {
     ([tier, meaning]): Row => [tierBadge(tier as Badge), meaning],
   )
   return {
+    isStill: true,
     title: 'Help',
     body: html`${helpStyles()}${head([{ text: 'Help' }], { title: 'Help', right: tour })}
 <div class="help-topics">${block('help-manual', 'Manual', manualContents())}${block('help-signs', 'Signs', list(signRows))}${block('help-marks', 'Marks and words', list(marks))}

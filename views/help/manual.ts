@@ -115,6 +115,7 @@ export const manualPage = (
   }
   const title = titleOf(heading!)
   return {
+    isStill: true,
     title,
     assets: ['help.css'],
     body: html`${head([{ text: 'Help', href: paths.help() }, { text: title }], { title })}

@@ -33,7 +33,7 @@ export type Host = { incident: Incident; now: number; closerLook?: CloserLook | 
 /** It fetches its content once in each `round`. Updates of the page neither repeat the read nor clear the fields. */
 export const closerLookSlot = ({ id }: Incident, look: CloserLook, round = 0): Html => {
   const href = paths.incidentLook(id, look)
-  return html`<div id="closer-look-slot-${round}" hx-morph-skip hx-get="${href}" hx-trigger="load" hx-select="#closer-look-content" hx-swap="innerHTML" hx-status:4xx="swap:none" hx-status:5xx="swap:none"><p><a href="${href}">${WORDS[look].link}</a></p></div>`
+  return html`<div id="closer-look-slot-${round}" hx-get="${href}" hx-trigger="load" hx-select="#closer-look-content" hx-swap="innerHTML" hx-status:4xx="swap:none" hx-status:5xx="swap:none"><p><a href="${href}">${WORDS[look].link}</a></p></div>`
 }
 
 export const lastLinesPanel = ({ incident, now, closerLook }: Host): Html | '' =>
@@ -48,6 +48,8 @@ export const pageOf = ({ incident, now }: Host, look: CloserLook, content: Html)
   ]
   const facts = [shown(headlineOf(incident))]
   return {
+    // Each reading is slow, and most are audited.
+    isStill: true,
     title,
     assets: ['incident-pages.css'],
     body: html`${head(path, { title, facts })}${panelOf(look, now, html`<div id="closer-look-content">${content}</div>`)}`,

@@ -63,6 +63,7 @@ export const fileEditorPage = (m: FileEditor): PageBody => {
   const part = (id: string, title: string, body: Html): Html =>
     panel({ id, title, body, state: 'fresh', now: m.now, limit: Number.POSITIVE_INFINITY })
   return {
+    isStill: true,
     title: TITLE,
     assets: ['changes.css'],
     body: html`${head([machine, { text: TITLE }], { title: `${TITLE} ${isNode ? 'on' : 'in'} ${machine.text}`, facts: [] })}

@@ -23,7 +23,7 @@ import { shown } from '../components/safe-text.ts'
 import { repairPanel, type ShownRepair } from '../jobs/progress.ts'
 import { listScriptAssets, type ShownScript, scriptsPanel } from '../jobs/scripts.ts'
 import type { Html } from '../layout.ts'
-import { updating } from '../live/updating.ts'
+import { USUAL_RELOAD_S } from '../live/reloading.ts'
 import {
   evidenceJson,
   incidentJson,
@@ -103,6 +103,7 @@ export const incidentPage = (m: IncidentPage): PageBody => {
   const { incident: i } = m
   const [state, label] = signOf(i)
   return {
+    reloadS: USUAL_RELOAD_S,
     title: shown(titleOf(i)),
     assets: [
       ...incidentAssets,
@@ -117,7 +118,6 @@ export const incidentPage = (m: IncidentPage): PageBody => {
     })}
 <div class="columns aside"><div>${i.endedAt === undefined ? nextPanel(m) : endPanel(m)}${repairPanel(m)}${scriptsPanel(m.scripts)}${m.investigation ? diagnosisBlock(m, m.investigation) : ''}${persistPanel(m)}${furtherEvidence(m)}${manualFix(m)}${m.mayAct && i.kind !== 'job.failed' && m.notes.length > 0 ? keptNotesPanel(m.notes, m) : ''}</div>
 <div>${m.readings ? curvePanelOf(m, m.readings) : ''}${timelinePanel(m)}${detailsOf(m)}</div></div>
-${updating('incidents', paths.incident(i.id))}
 ${formLinks([
   { text: 'text', href: `${paths.incident(i.id)}?as=text` },
   { text: 'JSON', href: `${paths.incident(i.id)}?as=json` },

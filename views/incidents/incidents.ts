@@ -16,7 +16,7 @@ import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
-import { updating } from '../live/updating.ts'
+import { USUAL_RELOAD_S } from '../live/reloading.ts'
 import { causeOf, describeClearing, incidentJson, signOf, stateOf } from '../panels/incidents.ts'
 import { incidentAssets } from './curves.ts'
 import { type InForce, leftAloneNotes } from './leave-alone.ts'
@@ -52,11 +52,11 @@ export const incidentsPage = (all: IncidentsPage): PageBody => {
   const urgent = m.open.filter((i) => i.severity !== 'info')
   const notes = m.open.filter((i) => i.severity === 'info')
   return {
+    reloadS: USUAL_RELOAD_S,
     title: 'Incidents',
     assets: incidentAssets,
     body: html`${head([{ text: 'Incidents' }], { title: 'Incidents', facts: [factsOf(m)] })}
 ${openPanel(urgent, m)}${clearingPanel(m)}${notes.length > 0 ? notesPanel(notes, m) : ''}${quietPanel(m)}
-${updating('incidents', paths.incidents({ site: m.site }))}
 ${formLinks([
   { text: 'text', href: `${paths.incidents()}?as=text` },
   { text: 'JSON', href: `${paths.incidents()}?as=json` },

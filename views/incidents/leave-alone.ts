@@ -73,7 +73,7 @@ export const leaveAlone = ({ object, name, timeZone, mayAct }: LeaveAlone): Html
   const form = (fields: Html): Html =>
     html`<form method="post" action="${paths.leaveAlone()}">${hidden({ object })}${fields}</form>`
   const choices = html`${DURATIONS.map(([value, text]) => button({ text, name: 'hours', value }))}${button({ text: 'Until I end it', name: 'endless', value: 'true' })}`
-  return html`${button({ text: 'Leave it alone', opens: html` popovertarget="${id}"` })}<div id="${id}" class="confirm leave-alone" popover hx-morph-skip><p>For this long, Jarvis neither repairs ${shown(name)} nor sends alerts about it.</p>${form(choices)}${form(windowFields(id, timeZone))}</div>`
+  return html`${button({ text: 'Leave it alone', opens: html` popovertarget="${id}"` })}<div id="${id}" class="confirm leave-alone" popover><p>For this long, Jarvis neither repairs ${shown(name)} nor sends alerts about it.</p>${form(choices)}${form(windowFields(id, timeZone))}</div>`
 }
 
 export const leftAloneNotes = ({ inForce }: Pick<LeaveAlone, 'inForce'>): Html =>

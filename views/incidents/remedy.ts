@@ -28,6 +28,7 @@ export const objectPage = (object: string): string | undefined => {
   const [kind, ...rest] = object.split('/')
   const ref = rest.join('/')
   if (kind === 'guest') return paths.guest(ref)
+  if (kind === 'environment') return paths.environment(ref)
   if (kind === 'job') return paths.job(Number(ref))
   if (kind === 'check') return paths.services()
   if (kind === 'updates') return paths.updates()

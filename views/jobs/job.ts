@@ -15,7 +15,6 @@ import { iso, isoOr } from '../components/panel-frame.ts'
 import { shown, shownLines } from '../components/safe-text.ts'
 import { objectPage } from '../incidents/remedy.ts'
 import type { Html } from '../layout.ts'
-import { updating } from '../live/updating.ts'
 import { type JobCourse, nextOfIncident, type Standing, undoButtons } from './progress.ts'
 import { listScriptAssets, type ShownScript, scriptsPanel } from './scripts.ts'
 import { type JobView, jobSteps, stepSigns } from './steps.ts'
@@ -60,7 +59,7 @@ const incidentPanel = ({ job, standing, mayAct, now }: JobPage): Html | '' => {
     now,
     limit: Number.POSITIVE_INFINITY,
     action: html`<a href="${paths.incident(incident.id)}">View incident</a>`,
-    body: html`<p><strong>${shown(titleOf(incident))}</strong></p>${mayAct && job.state !== 'running' ? nextOfIncident(standing) : ''}${updating('incidents', paths.job(job.id), '#job-incident')}`,
+    body: html`<p><strong>${shown(titleOf(incident))}</strong></p>${mayAct && job.state !== 'running' ? nextOfIncident(standing) : ''}`,
   })
 }
 

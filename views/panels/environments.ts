@@ -27,6 +27,8 @@ type Row = {
   place: string
   lease: string
   cost: string
+  /** Its page is the one that shows the list. */
+  isCurrent?: boolean
   source: EnvironmentRow
 }
 
@@ -49,6 +51,11 @@ const model = ({ parts }: ClusterSnapshot, extra: PanelData): Model<Row> => {
   }
 }
 
+export const markCurrent = (list: EnvironmentList, name: string): EnvironmentList => ({
+  ...list,
+  rows: list.rows.map((row) => ({ ...row, isCurrent: row.source.environment.name === name })),
+})
+
 /** `2 running, 1 stopped` */
 const countByState = (states: string[]): string =>
   [...new Set(states)]
@@ -68,7 +75,7 @@ const rowOf = (source: EnvironmentRow): Row => ({
 })
 
 const row = (r: Drawn<Row>): Html =>
-  html`<li id="${r.id}" data-is="${r.sign}">${glyph(r.sign)}<a href="${paths.environment(r.name)}"><strong>${r.name}</strong></a><span class="fig">${r.cost}</span><p class="note">${[r.file, r.place].filter(Boolean).join(', ')}</p><p><span>${r.state}</span> <span class="note">${r.lease}</span></p></li>
+  html`<li id="${r.id}" data-is="${r.sign}">${glyph(r.sign)}<a href="${paths.environment(r.name)}"${r.isCurrent ? html` aria-current="page"` : ''}><strong>${r.name}</strong></a><span class="fig">${r.cost}</span><p class="note">${[r.file, r.place].filter(Boolean).join(', ')}</p><p><span>${r.state}</span> <span class="note">${r.lease}</span></p></li>
 `
 
 const columns: TextColumn<Row>[] = [

@@ -106,8 +106,6 @@ export type PanelData = Moment & {
   clearing?: readonly Incident[] | undefined
   hasSshKey?: boolean | undefined
   past?: PanelPast | undefined
-  /** Counts the open jobs. */
-  countJobs?: (() => number) | undefined
   underWay?: readonly ActiveAction[] | undefined
   stopped?: { by: string; at: number } | undefined
   /** What machines may do now. */

@@ -21,7 +21,6 @@ import { glyph, type StateSign } from '../components/icons.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
-import { updating } from '../live/updating.ts'
 import { waitingJson } from '../panels/approvals.ts'
 import type { PendingApproval } from '../panels/types.ts'
 import { type ApprovalEvidence, evidencePanels } from './approval-evidence.ts'
@@ -38,6 +37,8 @@ export type ApprovalOutcome = {
   next?: string | undefined
   /** The page of the target. */
   link?: { href: string; text: string } | undefined
+  /** The environment that the action has built or changed. */
+  environment?: string | undefined
   action?: number | undefined
   /** What the command has printed. Only its requester sees that. */
   output?: string | undefined
@@ -86,7 +87,7 @@ export const approvalPage = (m: ApprovalPage): PageBody => {
         ? { seconds: LOOK_AGAIN_S, href: paths.approval(f.id) }
         : undefined,
     body: html`${head([{ text: 'Approvals', href: paths.approvals() }, { text: String(f.id) }], { title: titleOf(m) })}
-${evidence ? sideBySide([card, evidencePanels(evidence, m)]) : card}${m.outcome?.is === 'running' ? updating('actions', paths.approval(f.id)) : ''}`,
+${evidence ? sideBySide([card, evidencePanels(evidence, m)]) : card}`,
   }
 }
 
@@ -122,7 +123,7 @@ const signs: Record<ApprovalOutcome['is'], StateSign> = {
 const outcomeOf = (m: ApprovalPage, o: ApprovalOutcome): Html =>
   html`<div class="outcome" role="status">${glyph(signs[o.is])}<p><strong>${o.text}</strong>${
     m.ended?.by ? html` <span class="note">${decidedBy(m)}</span>` : ''
-  }${o.next ? html` ${o.next}` : ''}${o.link ? html` <a href="${o.link.href}">${o.link.text}</a>` : ''}</p></div>${o.output ? listingFigure(shownListing({ title: 'Output', lines: o.output.split('\n') })) : ''}`
+  }${o.next ? html` ${o.next}` : ''}${o.link ? html` <a href="${o.link.href}">${o.link.text}</a>` : ''}${o.environment ? html` <a href="${paths.environment(o.environment)}">View environment</a>` : ''}</p></div>${o.output ? listingFigure(shownListing({ title: 'Output', lines: o.output.split('\n') })) : ''}`
 
 const decidedBy = ({ ended, ...m }: ApprovalPage) =>
   `Decided by ${shown(ended?.by)}${ended?.at === undefined ? '' : ` at ${whenOf(ended.at, m)}`}.`

@@ -39,6 +39,7 @@ export const terminalPage = (m: TerminalPage): PageBody => {
     label: 'End this terminal and what runs in it',
   })}</form></details>`
   return {
+    isStill: true,
     title: shown(t.name),
     body: html`${head(crumbs(t), {
       title: shown(t.name),

@@ -17,7 +17,7 @@ import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import { type Column, createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
-import { updating } from '../live/updating.ts'
+import { USUAL_RELOAD_S } from '../live/reloading.ts'
 import { applicationJson, applicationLines, type GuestApplication } from './applications.ts'
 import { entriesOf } from './entries.ts'
 import { type HoldRow, holdJson, holdLines, holdsPanel } from './holds.ts'
@@ -231,12 +231,13 @@ const here = ({ chosenSite, page, from }: UpdatesPage): string =>
 export const updatesPage = (
   m: UpdatesPage & { asksForConsent?: boolean; versions?: Html },
 ): PageBody => ({
+  reloadS: m.sites.some(({ running }) => running) ? USUAL_RELOAD_S : 0,
   title: 'Updates',
   assets: ['backups.css', 'updates.css'],
   body: html`${head([], { title: 'Updates', facts: ['A guest is rolled back if its update breaks a service.'] })}
 ${m.hint ? html`<p class="demo-hint"><strong>Try it.</strong> ${m.hint}</p>` : ''}${m.isCounting ? html`<p role="status">${glyph('working')} Packages are still being counted. <a href="${here(m)}">Reload</a></p>` : ''}${m.asksForConsent ? consentQuestion() : ''}${m.sites.map((site) => siteBlocks(m, site))}
 ${m.versions ?? ''}
-${m.sites.some(({ running }) => running) ? updating('incidents', here(m)) : ''}${formLinks([
+${formLinks([
   { text: 'text', href: `${paths.updates()}?as=text` },
   { text: 'JSON', href: `${paths.updates()}?as=json` },
 ])}`,

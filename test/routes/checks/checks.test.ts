@@ -108,7 +108,7 @@ routes(
       [...(await page(query)).matchAll(/<th scope="row"><a [^>]+>(\w+)/g)].map(([, name]) => name)
     assert.equal(await rows('?only=checks'), ['Zoo', 'Attic'])
     assert.equal(await rows('?only=checks&q=HOMEassistant&sort=name&page=9'), ['Attic', 'Zoo'])
-    assert.equal(await rows('?q=grafana&part=services'), ['monitoring'])
+    assert.equal(await rows('?q=grafana'), ['monitoring'])
     assert.match(await page(), /failure <small>since \d\d:\d\d/)
 
     assert.match(

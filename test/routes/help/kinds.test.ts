@@ -2,8 +2,8 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { minutes } from '../../../lib/base/clock.ts'
-import { allRoutes } from '../../../routes/index.ts'
 import { type CheckedDemo, openCheckedDemo } from '../../support/checked-demo.ts'
+import { crawlPages, linksIn } from '../../support/crawl.ts'
 
 const MOST_ENTRIES = 11
 const MOST_KINDS = 55
@@ -12,41 +12,10 @@ const PAGES_PER_KIND = 6
 /** Each of these has links that the others lack, so all are read. */
 const READ_ALL = ['/guests/:vmid', '/nodes/:node', '/apps/:id', '/incidents/:id']
 
-const patterns = (await allRoutes())
-  .filter(({ method }) => [method].flat().includes('get'))
-  .map(({ path }) => ({ path, shape: new RegExp(`^${path.replace(/:\w+(\{.*\})?/g, '[^/]+')}$`) }))
-
-const kindOf = (url: URL) => patterns.find(({ shape }) => shape.test(url.pathname))?.path
-
-/** A form that only loads a page counts as a link. */
-const linksIn = (page: string): string[] =>
-  [
-    ...page.matchAll(/<a\s[^>]*?href="([^"]+)"|<form\s[^>]*?method="get"[^>]*?action="([^"]+)"/g),
-  ].map(([, href, action]) => (href ?? action)!.replaceAll('&amp;', '&'))
-
-/** Follows every link from the dashboard as an admin, and adds the route of each whole page to `kinds`. */
 const crawl = async (demo: CheckedDemo, kinds: Set<string>): Promise<void> => {
-  const headers = { accept: 'text/html', cookie: `jv_session=${demo.session()}` }
-  const { site } = demo.website()
-  const queue = new Set([`${demo.url}/`])
-  const visits = new Map<string | undefined, number>()
-  for (const address of queue) {
-    const url = new URL(address)
-    const kind = kindOf(url)
-    visits.set(kind, (visits.get(kind) ?? 0) + 1)
-    if (visits.get(kind)! > PAGES_PER_KIND && (url.search || !READ_ALL.includes(kind!))) continue
-    let answer: Response | undefined
-    void Promise.resolve(site.request(url, { headers })).then((got) => (answer = got))
-    await demo.pass(minutes(1), () => answer)
-    const location = answer!.headers.get('location')
-    const isPage = answer!.ok && answer!.headers.get('content-type')?.startsWith('text/html')
-    const page = isPage ? await answer!.text() : await answer!.body?.cancel()
-    if (page?.startsWith('<!doctype html>')) kinds.add(kind ?? url.pathname)
-    for (const link of location ? [location] : linksIn(page ?? '')) {
-      const next = new URL(link, url)
-      if (next.origin === url.origin) queue.add(next.origin + next.pathname + next.search)
-    }
-  }
+  const mayRead = (url: URL, kind = '', visits = 0) =>
+    visits < PAGES_PER_KIND || (!url.search && READ_ALL.includes(kind))
+  for (const { kind } of await crawlPages(demo, mayRead)) kinds.add(kind)
 }
 
 /** The top bar and "More". Its counters of open incidents and waiting approvals are no entries. */

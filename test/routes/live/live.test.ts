@@ -72,8 +72,8 @@ live('each panel is sent whole first, then only the cells that changed', async (
 live(
   'refetches of the guests share a page until the next poll, but not across scopes',
   async (t) => {
-    const refetch = async (as: 'view' | 'admin', age = 1) => {
-      const headers = { accept: 'text/html', 'cache-control': `max-age=${age}` }
+    const refetch = async (as: 'view' | 'admin', isRefetch = 1) => {
+      const headers = { accept: 'text/html', 'x-refetch': String(isRefetch) }
       return (await t.site.ask('/guests', { as, headers })).text()
     }
     assert.match(await refetch('admin'), 'name="vmid"')
@@ -310,7 +310,7 @@ live('a session that was ended elsewhere ends its stream within 30 s', async (t)
   assert.not.ok(again.response.headers.location)
 })
 
-live('pages hear once that incidents changed, and nothing of an idle poll', async (t) => {
+live('pages hear once that something has changed, and nothing of an idle poll', async (t) => {
   const stream = await read(t, '?panels=sentence')
   await stream.sees('event: beat')
   await polled(t.site)
@@ -320,7 +320,7 @@ live('pages hear once that incidents changed, and nothing of an idle poll', asyn
   await t.site.clock.advance(1000)
   t.site.bus.emit('node.lost', { node: 'agent1' })
   await stream.sees('agent1 is offline.')
-  assert.equal(stream.text().match(/^event: (incidents|actions|runs)$/gm), ['event: incidents'])
+  assert.equal(stream.text().match(/^event: changed$/gm), ['event: changed'])
   stream.leave()
 })
 

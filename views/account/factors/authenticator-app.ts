@@ -16,6 +16,8 @@ export type AppSetUpPage = {
 }
 
 export const appSetUpPage = (m: AppSetUpPage): PageBody => ({
+  // Its secret must not change while somebody scans it.
+  isStill: true,
   title: 'Set up an authenticator app',
   body: html`${head(
     [
