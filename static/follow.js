@@ -97,7 +97,10 @@
 
   // When the page is fetched
 
+  const { version } = root.dataset
   let { revision } = root.dataset
+  /** An updated server draws for other scripts. live.js then reloads the page, or asks for that. */
+  let isOfOldServer = false
   let newest = revision
   /** By the server's clock. */
   let drawnAt = Number(root.dataset.now)
@@ -129,8 +132,8 @@
     if (!response.ok && ![403, 404].includes(response.status)) throw new Error(response.statusText)
     const page = new DOMParser().parseFromString(await response.text(), 'text/html')
     const { dataset } = page.documentElement
-    // live.js reloads the page of an updated server, whose scripts may differ.
-    if (search !== location.search || dataset.version !== root.dataset.version) return
+    isOfOldServer = dataset.version !== version
+    if (isOfOldServer || search !== location.search) return
     if (isUnasked && findPointedForm()) return
     await draw(page)
     revision = dataset.revision
@@ -161,7 +164,7 @@
   }
 
   const updateIfDue = () => {
-    if (isResting || document.hidden || (newest === revision && !isOld)) return
+    if (isResting || isOfOldServer || document.hidden || (newest === revision && !isOld)) return
     const pointed = findPointedForm()
     if (pointed) return pointed.setAttribute('data-waiting', '')
     document.querySelector('form[data-waiting]')?.removeAttribute('data-waiting')

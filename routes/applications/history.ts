@@ -70,7 +70,7 @@ export const readPast = (app: AppContext, application: JudgedApplication): Appli
     .flatMap((check) => app.checks.outages(check).map((one) => ({ ...one, check })))
     .filter(
       ({ from, until }) =>
-        until && !incidents.some((one) => one.seenSince <= until && from <= one.endedAt!),
+        !until || !incidents.some((one) => one.seenSince <= until && from <= one.endedAt!),
     )
   const changes = (machine ? app.sites.of(site).changes.of(machine) : []).filter((change) =>
     services.some(({ name }) => change.services?.includes(name)),

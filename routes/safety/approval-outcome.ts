@@ -48,7 +48,9 @@ export const outcomeOf = (c: Ctx, app: AppContext, a: Approval): ApprovalOutcome
   const action = actionOf(c, app, a)
   const job = jobOf(app, a)
   const link = job ? { href: paths.job(job), text: 'View job' } : linkTo(a.target)
-  const environment = app.environments?.list().find(({ name }) => keyOf('environment', name) === a.target)?.name
+  const environment = app.environments
+    ?.list()
+    .find(({ name }) => keyOf('environment', name) === a.target)?.name
   const left = stillThere({ label: shown(a.label), typed: a.typed })
   if (action?.state === 'running') {
     const since = Math.max(0, Math.round((clock.now() - action.startedAt) / 1000))
@@ -58,7 +60,14 @@ export const outcomeOf = (c: Ctx, app: AppContext, a: Approval): ApprovalOutcome
     const is = action.state === 'done' || action.state === 'warnings' ? action.state : 'failed'
     const output = app.tools.action(action.id, { caller: callerIn(c) })?.output
     const seen = is === 'done' && formIn(c) === 'html' ? action.seen : undefined
-    return { is, action: action.id, text: shown(seen ?? action.text, action.state), link, environment, output }
+    return {
+      is,
+      action: action.id,
+      text: shown(seen ?? action.text, action.state),
+      link,
+      environment,
+      output,
+    }
   }
   if (a.state === 'approved') return { is: 'running', text: 'Starting.', link }
   if (a.state === 'denied') {

@@ -68,18 +68,20 @@ pages.after(async ({ browser, demo }) => {
 })
 
 /**
- * A browser opens six connections to a port, and a session has four streams. So each tab gets a session,
- * and a port that leads to the demo. Separate contexts would cost a process each.
+ * A browser opens six connections to a port, and a session has four streams. So four tabs share a session,
+ * and each gets a port that leads to the demo. Separate contexts would cost a process each.
  */
 const openTabs = async (t: Context, addresses: string[]): Promise<Page[]> => {
   const args = [`--host-resolver-rules=MAP localhost 127.0.0.1:${new URL(t.demo.url).port}`]
   t.browser ??= await openChromium({ args })
   const context = await t.browser.newContext({ viewport: { width: 360, height: 400 } })
   const tabs: Page[] = []
+  let cookie = ''
   for (const address of addresses) {
+    if (tabs.length % 4 === 0) cookie = `jv_session=${t.demo.session()}`
     const page = await context.newPage()
     t.said.push(listenTo(page))
-    await page.setExtraHTTPHeaders({ cookie: `jv_session=${t.demo.session()}` })
+    await page.setExtraHTTPHeaders({ cookie })
     await page.goto(`http://localhost:${FIRST_PORT + tabs.length}${address}`)
     tabs.push(page)
   }
@@ -143,13 +145,13 @@ pages('a page that fetches itself again runs no command, and writes no audit row
 })
 
 pages('after the cluster has changed, each kind of open page equals a fresh load', async (t) => {
-  const { scenarios, stop, world } = t.demo
+  const { scenarios, stop } = t.demo
   const waiting = t.found.filter((page) => follows(page) || page.kind === '/')
   waiting.push({ kind: 'searched dashboard', url: new URL('/?q=home', t.demo.url), html: '' })
   const changed: string[] = []
   // No repair takes the change back before the pages are compared.
   stop.press({ by: 'the test' })
-  while (waiting.length > 0) {
+  for (let crashes = true; waiting.length > 0; crashes = !crashes) {
     const some = waiting.splice(0, TABS_AT_ONCE)
     const tabs = await openTabs(
       t,
@@ -157,15 +159,16 @@ pages('after the cluster has changed, each kind of open page equals a fresh load
     )
     const note = (tab: Page) => tab.evaluate(`window.before = (${WORDS_OF})(document)`)
     await Promise.all(tabs.map(note))
-    if (world.guest(303).status === 'running') scenarios.on('guest-crashed', '303')
+    if (crashes) scenarios.on('guest-crashed', '303')
     else scenarios.off('guest-crashed')
     await scenario.rush(seconds(75))
     for (const [i, tab] of tabs.entries()) {
       const [words, before] = [await agree(tab), await tab.evaluate('window.before')]
       assert.ok(before, `${tab.url()} was not reloaded`)
       if (words !== before) changed.push(some[i].kind)
-      await tab.close()
     }
+    // Not earlier: the dashboard leaves a cookie, which would replace the header of the other tabs.
+    await tabs[0].context().close()
     console.log('batch', process.uptime(), changed.join())
   }
   for (const kind of ['/guests/:vmid', '/checks/:name', '/apps/:id', '/nodes/:node', '/activity'])
@@ -228,7 +231,9 @@ pages('a hidden page is not fetched, and catches up when it is shown', async (t)
 pages('the answer to a form is never replaced', async ({ demo }) => {
   const headers = { accept: 'text/html', cookie: `jv_session=${demo.session()}`, origin: demo.url }
   const body = new URLSearchParams({ name: 'shown once', scope: 'view', expires: '' })
-  const html = await (await fetch(demo.url + paths.tokens(), { method: 'POST', headers, body })).text()
+  const html = await (
+    await fetch(demo.url + paths.tokens(), { method: 'POST', headers, body })
+  ).text()
   assert.match(html, /<html[^>]* data-posted/)
   assert.not.match(html, /data-follows|follow\.\w*\.?js/)
 })

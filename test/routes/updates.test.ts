@@ -168,7 +168,10 @@ page('shows what runs, what STOP has interrupted, and the result of a node', asy
   jarvis.lab.scenarios.on('update-breaks', '303')
   const { job } = (await approveCall(jarvis, 'guest_update', { vmids: [303, 300] })).data
   assert.match(await read(), /^303 .* Running/m)
-  assert.match(await (await jarvis.get('/updates', 'alice', 'text/html')).text(), 'http-equiv="refresh"')
+  assert.match(
+    await (await jarvis.get('/updates', 'alice', 'text/html')).text(),
+    'http-equiv="refresh"',
+  )
   await until(() => jarvis.lab.world.guest('303')!.data?.isUpdated)
   jarvis.stop.press({ by: 'alice', from: '', kind: 'person' })
   await jarvis.jobs.ended(job)

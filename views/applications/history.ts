@@ -20,7 +20,7 @@ export type ApplicationPast = {
   /** The work on it. `at` is in ms. */
   works: readonly { at: number; record: WorkRecord }[]
   incidents: readonly Incident[]
-  /** These outages of its checks have had no incident. */
+  /** These outages of its checks have had no incident, or still last. */
   outages: readonly (CheckOutage & { check: string })[]
   /** Those that no job has made. */
   changes: readonly Change[]
@@ -45,12 +45,12 @@ const describeIncident = (incident: Incident): HistoryEntry => {
 
 const describeOutage = ({
   from,
-  until = from,
+  until,
   reason,
   check,
 }: ApplicationPast['outages'][number]): HistoryEntry => ({
   at: from,
-  text: `Its check failed for ${duration((until - from) / 1000)}: ${shown(reason)}.`,
+  text: `Its check ${until ? `failed for ${duration((until - from) / 1000)}` : 'has been failing since then'}: ${shown(reason)}.`,
   href: paths.check(check),
 })
 

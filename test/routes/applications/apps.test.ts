@@ -58,6 +58,7 @@ test('an outage stands at the top of the list and of its page, and then goes int
   unit().state = 'failed'
   await until(() => outages().length > 0)
   const [{ incident }] = outages()
+  assert.match(await getPage(HOME), 'Its check has been failing since then')
   assert.is((await tile('Home Assistant')).state, 'down')
   for (const page of ['/apps', HOME]) assert.match(await getPage(page), `id="lead-${incident}"`)
   assert.equal((await getJson('/apps/303-mosquitto')).incidents, [])
