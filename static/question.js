@@ -129,7 +129,9 @@ const findReason = (page) => {
 const renewPage = async (isSuccess) => {
   if (document.querySelector('html:not([data-follows]) main :is(.xterm, canvas)')) return
   // A form that keeps its input through updates is out of date once that input is saved.
-  if (isSuccess) opener.closest('form')?.reset()
+  const saved = isSuccess ? opener.closest('form') : null
+  saved?.removeAttribute('data-refused')
+  saved?.reset()
   /** @type {{ hasActed: boolean, done?: Promise<void> }} */
   const detail = { hasActed: true }
   document.dispatchEvent(new CustomEvent('outdated', { detail }))

@@ -21,7 +21,6 @@ import { listTiles } from '../../views/applications/tiles.ts'
 import { hasUpdate } from '../../views/applications/update.ts'
 import { usageJson } from '../../views/applications/usage.ts'
 import { judged } from '../../views/checks/state.ts'
-import type { PageBody } from '../../views/cluster/page-header.ts'
 import { iso } from '../../views/components/panel-frame.ts'
 import { application as applicationSchema } from '../api/applications.ts'
 import { createJudge } from '../backups/judge.ts'
@@ -198,7 +197,6 @@ const readPage = (app: AppContext, caller: Caller, application: JudgedApplicatio
       : undefined,
   }
 }
-
 
 export const showApp = route(
   {

@@ -177,8 +177,7 @@ export const refill = (page: string, url: string, refused: RefusedForm): string 
         )
   const isInForm = form && canShowReasons(form)
   // Live updates leave such a form alone, and leaving it asks first.
-  if (isInForm)
-    for (const name of ['hx-morph-skip', 'data-refused']) setAttribute(form.element, name, true)
+  if (isInForm) setAttribute(form.element, 'data-refused', true)
   const shown = isInForm
     ? showReasons(form, refused)
     : [insert(findById('toasts')!, 0, reasonToast(describeRefusal(refused.error)))]
