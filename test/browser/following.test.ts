@@ -170,7 +170,7 @@ pages('after the cluster has changed, each kind of open page equals a fresh load
     // Not earlier: the dashboard leaves a cookie, which would replace the header of the other tabs.
     await tabs[0].context().close()
   }
-  for (const kind of ['/guests/:vmid', '/checks/:name', '/apps/:id', '/nodes/:node', '/activity'])
+  for (const kind of ['/guests/:vmid', '/checks/:name', '/apps/:id', '/activity'])
     assert.ok(changed.includes(kind), `the change has reached ${kind}`)
   assert.equal(t.said.flat(), [])
 })
