@@ -7,6 +7,7 @@ import type { SoughtStorage } from '../../base/failures/journal.ts'
 import type { FailureReason } from '../../base/failures/reasons.ts'
 import type { Evidence, ProblemWords } from '../../base/sentences/problem.ts'
 import type { SiteId } from '../../base/sites.ts'
+import type { MovedFolder } from '../../cluster/changes/data/types.ts'
 import type { Remade } from '../../cluster/changes/services/surveyor.ts'
 import type { Rejection } from '../../cluster/changes/services/types.ts'
 import type { Insides } from '../../cluster/inside/types.ts'
@@ -84,6 +85,8 @@ export type Finding = {
   /** The change of a file that its service has rejected. */
   rejection?: Rejection | undefined
   remade?: Remade | undefined
+  /** The data that its service lacks lies in these folders. */
+  moves?: readonly MovedFolder[] | undefined
   /** The other checks that it explains, by name. */
   affected?: readonly string[] | undefined
   /** The services that are down, by name. Each new one is worth a message. */

@@ -328,4 +328,16 @@ test('data that the owner has removed before the outage does not hold it open', 
   assert.is(findDoubt(), undefined)
 })
 
+test('"Check again" sees data that has come back without a start', async () => {
+  const { alice, guest, whole, makeFolder, fail, start, findDoubt, resolvesNothing } =
+    await openRecorded()
+  await fail()
+  makeFolder()
+  start()
+  const incident = await resolvesNothing()
+  guest.data.dataListing = whole
+  await alice.post(paths.incidentAction(incident, 'check'))
+  assert.is(findDoubt(), undefined)
+})
+
 test.run()

@@ -33,7 +33,7 @@ const FIND_MOVES = `function find_moves(  path, to, from, name, n, i, pair, fold
       votes[from FS folders[i]]++
       if (stamp[path] != new_stamp[folders[i] name]) unlike[from FS folders[i]]
     }
-    if (!(from in gone)) break
+    if (!(from in gone || from in young)) break
   }
   for (n in votes) {
     split(n, pair, FS)
@@ -184,7 +184,9 @@ const LIST_OCCUPIED = `list_occupied() {
 /** An occupied folder has not moved, but has lost single files. */
 const FIND_GROUPS = `find_groups() {
   group() { awk -v taken="$taken" '${GROUP}' skipped occupied births fresh lost >groups; }
-  : >occupied && group && list_occupied >occupied && { [ ! -s occupied ] || group; }
+  : >occupied
+  while group && list_occupied >found; do [ -s found ] || return 0; cat found >>occupied; done
+  return 1
 }`
 
 /**
@@ -277,7 +279,7 @@ compare() {
   compare_containers
   compare_volumes
   list_hiding | cat - large >skipped
-  awk -F "$tab" '$2 != "d" { sub(/\/[^\/]*$/, "", $1) } !seen[$1]++ && n++ < 5000 { print $1 }' fresh | each stat -c "%W$tab%n" >births
+  awk -F "$tab" '$2 != "d" { sub(/\/[^\/]*$/, "", $1) } { do if (!seen[$1]++ && n++ < 5000) print $1; while (sub(/\/[^\/]*$/, "", $1) && $1 != "") }' fresh | each stat -c "%W$tab%n" >births
   find_groups || return
   for one in "$newest" "$first"; do tar -xzf "$one/etc.tar.gz" -C copy; tar -xzf "$one/${KEYS_FILE}" -C copy; done
   find copy -type f -exec stat -c "%n$tab%s$tab%Y" {} + | cut -c 5- >copies

@@ -3,7 +3,7 @@ import { type Clock, hours, isWithin, seconds } from '../../../base/clock.ts'
 import { isPlainPath } from '../../../base/sanitize.ts'
 import { isOfProxmox } from '../../inside/node-units.ts'
 import { clockIn } from '../../inside/parse-services.ts'
-import type { Inside } from '../../inside/types.ts'
+import type { Inside, ServiceOwner } from '../../inside/types.ts'
 import { hasEnded, type Machine, machineKey, runOn } from '../../machine.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
 import type { Survey } from '../services/types.ts'
@@ -137,6 +137,25 @@ export const listProvedStarts = ({
 }: Pick<Survey, 'services' | 'lagMs'>): number[] =>
   services.flatMap(({ provedAt }) => (provedAt ? Math.floor((provedAt - lagMs) / 1000) : []))
 
+/** Goes by the baseline with which these services have last worked. Throws if the machine does not answer. */
+export const compareForServices = async (
+  { ssh, clock }: { ssh: Pick<Ssh, 'exec'>; clock: Pick<Clock, 'now'> },
+  machine: Machine,
+  survey: Survey,
+  asked: readonly ServiceOwner[],
+): Promise<Comparison | undefined> => {
+  const services = survey.services.filter(({ name }) => asked.some((one) => one.name === name))
+  const starts = listProvedStarts({ services, lagMs: survey.lagMs })
+  const since = starts.length > 0 ? Math.min(...starts) : 0
+  const containers = asked.filter(({ kind }) => kind === 'container')
+  const call = withContainers(
+    { script: COMPARE_BASELINE, args: [`${since}`] },
+    { names: containers.map(({ name }) => name), mode: 'ro' },
+  )
+  const { stdout } = await runOn(ssh, machine, call)
+  return parseComparison(stdout, since, clock.now())
+}
+
 type Entry = { failing: string; began: number; at: number; comparison: Comparison | undefined }
 
 export const createComparisons = (
@@ -158,17 +177,9 @@ export const createComparisons = (
       const at = clock.now()
       const entry = { comparison: entries.get(key)?.comparison, began: at, ...known, failing, at }
       entries.set(key, entry)
-      const services = survey.services.filter(({ name }) => names.includes(name))
-      const starts = listProvedStarts({ services, lagMs: survey.lagMs })
-      const since = starts.length > 0 ? Math.min(...starts) : 0
-      const containers = examined.services.filter(({ kind }) => kind === 'container')
-      const call = withContainers(
-        { script: COMPARE_BASELINE, args: [`${since}`] },
-        { names: containers.map(({ name }) => name), mode: 'ro' },
-      )
-      const { stdout } = await runOn(ssh, machine, call)
+      const found = await compareForServices({ ssh, clock }, machine, survey, examined.services)
       const former = entry.comparison?.files ?? []
-      entry.comparison = parseComparison(stdout, since, clock.now())
+      entry.comparison = found
       // A repair that was undone has touched the file again.
       for (const one of entry.comparison?.files ?? [])
         one.at = former.find(({ how, path }) => how === one.how && path === one.path)?.at ?? one.at

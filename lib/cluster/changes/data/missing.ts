@@ -12,7 +12,24 @@ export const SEEN_LATE_MS = minutes(2)
 /** This many lost files are enough to see that the data is back. */
 const MOST_AWAITED = 20
 
+/** The start of a run is known only to this many seconds by the clock of its machine. */
+const START_VARIES_S = 60
+
 type Files = Record<string, DataFile>
+type Recorded = Pick<DataRecord, 'now' | 'at' | 'loadedAt' | 'places' | 'files'>
+
+/** Returns the topmost folder above a file that was made after `since`, up to its place. */
+const findRemade = (
+  path: string,
+  place: string,
+  since: number,
+  { births }: DataListing,
+): string | undefined => {
+  let found: string | undefined
+  for (let folder = dirname(path); isBelow(folder, place); folder = dirname(folder))
+    if ((births[folder] ?? 0) > since) found = folder
+  return found
+}
 
 const isCopyOf = (was: DataFile, is: DataFile | undefined): boolean =>
   is?.bytes === was.bytes && Math.floor(is.writtenAt) === Math.floor(was.writtenAt)
@@ -56,9 +73,27 @@ export const listAbandoned = (
   )
 }
 
-/** Returns the lost files of each place that has lost a database or most of its data. `program` has the places of the code. */
+/**
+ * A small folder may hold what matters most, such as keys. One for scratch files is made anew at each start, so it has
+ * no file from before the recorded run.
+ */
+const listRemadeStores = (
+  paths: readonly string[],
+  place: string,
+  { now, at, loadedAt, files }: Recorded,
+  present: DataListing,
+): string[] => {
+  const startedAt = now - (at - loadedAt) / 1000 - START_VARIES_S
+  const old = paths.filter((path) => files[path]!.bornAt > 0 && files[path]!.bornAt < startedAt)
+  return [...new Set(old.flatMap((path) => findRemade(path, place, now, present) ?? []))]
+}
+
+/**
+ * Returns the lost files of each place that has lost a database or most of its data, and of each folder in another place
+ * that has begun anew. `program` has the places of the code.
+ */
 export const findLosses = (
-  record: Pick<DataRecord, 'now' | 'places' | 'files'>,
+  record: Recorded,
   present: DataListing,
   program: readonly string[],
 ): Map<string, string[]> => {
@@ -68,21 +103,46 @@ export const findLosses = (
   )
   const isLost = isGone(files, present)
   const losses = new Map<string, string[]>()
-  for (const place of record.places) {
-    const paths = data.filter((path) => isBelow(path, place))
+  const listIn = (place: string): string[] => data.filter((path) => isBelow(path, place))
+  const noteLoss = (place: string): boolean => {
+    const paths = listIn(place)
     const lost = [...new Set([...paths.filter(isLost), ...listReplaced(paths, record, present)])]
     if (hasLostMost(lost, paths, files) || lost.some((path) => files[path]!.content?.schema))
       losses.set(place, lost)
+    return losses.has(place)
   }
+  for (const place of record.places)
+    if (!noteLoss(place)) listRemadeStores(listIn(place), place, record, present).forEach(noteLoss)
   return losses
 }
 
-/** Only files of the former time prove that, because new data grows to any size. */
-const hasReturned = ({ files }: LostPlace, present: DataListing): boolean =>
-  Object.entries(files).some(
-    ([path, was]) =>
-      present.files[path]?.identity === was.identity || isCopyOf(was, present.files[path]),
-  )
+/**
+ * Only files or a folder of the former time prove that, because new data grows to any size. A service saves once more
+ * when it stops, so what returns may be newer than the record.
+ */
+const hasReturned = (
+  { files, replacedAt = 0, remade = '' }: LostPlace,
+  present: DataListing,
+): boolean => {
+  const isFormerFolder = (present.births[remade] || Infinity) < replacedAt
+  return Object.entries(files).some(([path, was]) => {
+    const is = present.files[path]
+    if (is?.identity === was.identity || isCopyOf(was, is)) return true
+    if (!is || isGone(files, present)(path)) return false
+    return isFormerFolder || (is.writtenAt >= was.writtenAt && is.writtenAt < replacedAt)
+  })
+}
+
+const dateReplacement = (
+  lost: readonly string[],
+  place: string,
+  since: number,
+  present: DataListing,
+): Pick<LostPlace, 'replacedAt' | 'remade'> => {
+  const [remade] = lost.flatMap((path) => findRemade(path, place, since, present) ?? [])
+  const writes = lost.flatMap((path) => present.files[path]?.writtenAt ?? [])
+  return { remade, replacedAt: Math.min(present.births[remade ?? ''] ?? present.now, ...writes) }
+}
 
 /** A file that a new beginning has brought again, or that was emptied in place, cannot show a return. */
 const pickAwaited = (lost: readonly string[], files: Files, present: DataListing): Files =>
@@ -97,8 +157,11 @@ const pickAwaited = (lost: readonly string[], files: Files, present: DataListing
       }),
   )
 
-export const listLostPlaces = (missing: MissingData | undefined): LostPlace[] =>
-  missing?.place ? [{ place: missing.place, files: missing.files }, ...(missing.others ?? [])] : []
+export const listLostPlaces = (missing: MissingData | undefined): LostPlace[] => {
+  if (!missing?.place) return []
+  const { place, files, replacedAt, remade, others = [] } = missing
+  return [{ place, files, replacedAt, remade }, ...others]
+}
 
 export const isUnlisted = (missing: MissingData | undefined): boolean =>
   missing !== undefined && (!missing.place || missing.isPartial === true)
@@ -150,14 +213,15 @@ export const followMissing = (
       const mayPass =
         hasOtherData && record.passing?.includes(place) && present.folders[place] !== undefined
       const ago = mayPass ? measureDeparture(lost, record, present) : 0
-      return { place, at: at - ago, files: pickAwaited(lost, record.files, present) }
+      const files = pickAwaited(lost, record.files, present)
+      return { place, at: at - ago, files, ...dateReplacement(lost, place, record.now, present) }
     })
     .sort((a, b) => b.at - a.at)
   const found = latest && {
     ...latest,
     others: earlier
       .filter((one) => latest.at - one.at <= SEEN_LATE_MS)
-      .map(({ place, files }) => ({ place, files })),
+      .map(({ at, ...one }) => one),
     isReported: record.missing?.isReported,
   }
   return { missing: found ?? known, emptied: [...losses.keys()] }

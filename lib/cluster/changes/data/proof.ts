@@ -1,14 +1,16 @@
 /** A service that has begun anew passes its checks, so the end of its outage waits for a look at its data. */
 import { type Clock, minutes, seconds } from '../../../base/clock.ts'
+import { isBelow } from '../../../base/sanitize.ts'
 import type { ServiceOwner } from '../../inside/types.ts'
 import { type Machine, machineKey } from '../../machine.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
+import type { FileDifference } from '../baseline/types.ts'
 import type { ServiceState, Survey } from '../services/types.ts'
 import type { VersionStore } from '../version-store.ts'
 import { dropBelow } from './listing.ts'
 import { isUnlisted, listLostPlaces, SEEN_LATE_MS } from './missing.ts'
 import { compareWithRecord, isAcceptedSince } from './recorder.ts'
-import type { DataRecord, DataRecords } from './types.ts'
+import type { DataRecord, DataRecords, MissingData, MovedFolder } from './types.ts'
 
 /** `since` is the beginning of the outage (ms), and `backSince` its end (monotonic ms). */
 export type Recovery = {
@@ -21,7 +23,13 @@ export type Recovery = {
 }
 
 /** `places` have lost their data at the time `at` (ms). `isUnlisted`: some of its data, or all of it, could not be listed. */
-export type LackingService = { name: string; at: number; places: string[]; isUnlisted: boolean }
+export type LackingService = {
+  name: string
+  at: number
+  places: string[]
+  isUnlisted: boolean
+  moves: MovedFolder[]
+}
 
 /** Each `key` is that of a machine. */
 export type DataProof = {
@@ -29,6 +37,8 @@ export type DataProof = {
   listWithData(key: string): ServiceOwner[]
   /** Starts the comparison, and returns true once it has ended. Its findings are in `listLacking`. */
   hasCompared(recovery: Recovery): boolean
+  /** Looks now whether the services that lack their data have it again, and where it lies. Never rejects. */
+  compareAgain(machine: Machine): Promise<void>
   /** The whole machine has been down since this time (ms). What its services lack at their next starts is reported. */
   suspect(key: string, since: number): void
   listLacking(key: string): readonly LackingService[]
@@ -43,6 +53,8 @@ type Options = {
   ssh: Pick<Ssh, 'exec'>
   versions: Pick<VersionStore, 'dataOf' | 'saveData'>
   surveyOf(key: string): Survey | undefined
+  /** Compares the machine with the baseline with which the service has last worked. */
+  listDifferences(machine: Machine, service: ServiceState): Promise<readonly FileDifference[]>
   /** Runs the work after all other work on the records of the machine. It never rejects. */
   enqueue(key: string, work: () => Promise<void>): Promise<void>
 }
@@ -66,6 +78,7 @@ export const createDataProof = ({
   ssh,
   versions,
   surveyOf,
+  listDifferences,
   enqueue,
 }: Options): DataProof => {
   const attempts = new Map<string, Attempt>()
@@ -81,11 +94,26 @@ export const createDataProof = ({
     withData.delete(key)
   }
 
+  const findMoves = async (
+    machine: Machine,
+    service: ServiceState,
+    missing: MissingData,
+  ): Promise<MissingData['moves']> => {
+    const places = listLostPlaces(missing).map(({ place }) => place)
+    const differences = await listDifferences(machine, service).catch(() => undefined)
+    if (!differences) return missing.moves
+    return differences.flatMap(({ path, movedTo, lacking }) =>
+      movedTo && lacking === 0 && places.some((one) => isBelow(path, one) || isBelow(one, path))
+        ? { path, movedTo }
+        : [],
+    )
+  }
+
   /** Returns false if it has to be tried again. */
   const compare = async (
     service: ServiceState,
-    { machine, since }: Recovery,
-    { askedAt }: Attempt,
+    { machine, since }: Pick<Recovery, 'machine' | 'since'>,
+    { askedAt }: Pick<Attempt, 'askedAt'>,
   ): Promise<boolean> => {
     const [key, at] = [machineKey(machine), clock.now()]
     const [record] = versions.dataOf(key)[service.name] ?? []
@@ -98,10 +126,11 @@ export const createDataProof = ({
     const isUnseen = !counts && (!found || found.isPartial)
     if (isUnseen && clock.monotonic() - askedAt < GIVES_UP_MS) return false
     const told = counts ? missing : isUnseen ? { at, files: {} } : undefined
+    const moves = counts && missing.place ? await findMoves(machine, service, missing) : undefined
     update(key, service.name, (one) =>
       isAcceptedSince(record, one)
         ? one
-        : { ...one, missing: told ? { ...told, isReported: true } : missing },
+        : { ...one, missing: told ? { ...told, moves, isReported: true } : missing },
     )
     return true
   }
@@ -157,6 +186,16 @@ export const createDataProof = ({
       })
       return false
     },
+    compareAgain(machine) {
+      const key = machineKey(machine)
+      return enqueue(key, async () => {
+        for (const service of surveyOf(key)?.services ?? []) {
+          const { at: since = 0, isReported } =
+            versions.dataOf(key)[service.name]?.[0]?.missing ?? {}
+          if (isReported) await compare(service, { machine, since }, { askedAt: clock.monotonic() })
+        }
+      })
+    },
     listLacking(key) {
       if (!lacking.has(key))
         lacking.set(
@@ -164,9 +203,9 @@ export const createDataProof = ({
           Object.entries(versions.dataOf(key)).flatMap(([name, [record]]) => {
             const { missing } = record ?? {}
             const places = listLostPlaces(missing).map(({ place }) => place)
-            return missing?.isReported
-              ? { name, at: missing.at, places, isUnlisted: isUnlisted(missing) }
-              : []
+            if (!missing?.isReported) return []
+            const { at, moves = [] } = missing
+            return { name, at, places, isUnlisted: isUnlisted(missing), moves }
           }),
         )
       return lacking.get(key)!

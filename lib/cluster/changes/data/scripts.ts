@@ -11,6 +11,8 @@ export const LARGE_DISK = 256 * 1024 ** 2
 /** Checksums cover this many bytes of a file. */
 export const SUMMED_BYTES = 256 * 1024
 const MOST_SEEN = 4000
+/** Caddy keeps its keys seven levels below its home. */
+const DEEPEST = 10
 /** A listing has this many of the newest files, of the largest, and of those nearest to the top. */
 const MOST_OF_EACH = 80
 
@@ -97,9 +99,11 @@ const DESCRIBE = `describe() { tr '\\n' '\\0' | whole timeout -s KILL 10 xargs -
 is_local() { echo "$1" | on_disks | grep -q .; }
 is_small() { is_local "$1" && $limit df -Pk "$1" | awk 'NR == 2 && $3 < ${LARGE_DISK} { found = 1 } END { exit !found }'; }
 list_entries() {
-  for depth in 0 1 $(is_small "$1" && echo 2 3 4 5 6); do
+  least=0
+  for depth in 0 1 $(is_small "$1" && echo 2 3 4 5 6 ${DEEPEST}); do
     whole $limit find -H "$1" -xdev -maxdepth "$depth" ${SKIP} '(' -type f -o -type d ')' -print |
-      awk -F / -v least="$depth" -v top="$1" 'NF == split(top, names, "/") + least'
+      awk -F / -v least="$least" -v top="$1" 'NF >= split(top, names, "/") + least'
+    least=$((depth + 1))
   done | head -n ${MOST_SEEN}
   is_small "$1" && return
   $limit find -H "$1" -xdev -maxdepth 6 ${SKIP} -type f -print | head -n ${MOST_SEEN / 8}

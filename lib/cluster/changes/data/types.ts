@@ -59,10 +59,20 @@ export type DataListing = {
   restartedAt?: number | undefined
 }
 
-export type LostPlace = { place: string; files: Record<string, DataFile> }
+export type LostPlace = {
+  place: string
+  files: Record<string, DataFile>
+  /** All that has taken their place is from this time or later. */
+  replacedAt?: number | undefined
+  /** This folder was made anew in place of theirs. */
+  remade?: string | undefined
+}
+
+/** The baseline has shown that the folder `path` lies at `movedTo` now, and can go back. */
+export type MovedFolder = { path: string; movedTo: string }
 
 /** A service has been seen to run without this data. `at` is in ms by the clock of Jarvis. */
-export type MissingData = {
+export type MissingData = Pick<LostPlace, 'replacedAt' | 'remade'> & {
   /** Undefined if the data could not be listed. */
   place?: string | undefined
   at: number
@@ -70,6 +80,7 @@ export type MissingData = {
   files: Record<string, DataFile>
   /** Further places that were lost with it. */
   others?: LostPlace[] | undefined
+  moves?: MovedFolder[] | undefined
   /** Beside these losses, a share could not be listed. */
   isPartial?: true | undefined
   /** It was found at the end of an outage, and so is a problem. */

@@ -9,7 +9,7 @@ import { keyIn, type SiteId } from '../../../base/sites.ts'
 import type { Inside } from '../../inside/types.ts'
 import { hasEnded, type Machine, machineKey, nodeMachine, runOn } from '../../machine.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
-import { type Comparisons, createComparisons } from '../baseline/comparisons.ts'
+import { type Comparisons, compareForServices, createComparisons } from '../baseline/comparisons.ts'
 import { isBehindClosedFolder } from '../bound-folders.ts'
 import type { FileCopies } from '../copies.ts'
 import { createDataProof, type DataProof } from '../data/proof.ts'
@@ -300,6 +300,12 @@ export const createSurveyor = (options: SurveyorOptions): Surveyor => {
   const data = createDataProof({
     ...options,
     surveyOf: (key) => store.surveyOf(toObject(key)),
+    async listDifferences(machine, service) {
+      const key = machineKey(machine)
+      const known = store.surveyOf(toObject(key))
+      if (!known || !options.versions.inspectionOf(key)?.baseline?.exists) return []
+      return (await compareForServices(options, machine, known, [service]))?.files ?? []
+    },
     enqueue: (key, work) => enqueue(`data of ${key}`, work),
   })
 
@@ -308,6 +314,8 @@ export const createSurveyor = (options: SurveyorOptions): Surveyor => {
     const due = (known?.services ?? [])
       .filter((one) => isUnproved(one) && isWorking(one, inside))
       .filter(({ loadedAt = 0 }) => inside.at - loadedAt >= PROVES_MS)
+      // A proof would give up the baseline that knows where the data belongs.
+      .filter(({ name }) => !data.listLacking(key).some((one) => one.name === name && one.moves[0]))
     if (!known || due.length === 0) return
     const changes = store.of(toObject(key))
     for (const service of due) {

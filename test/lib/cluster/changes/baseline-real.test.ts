@@ -157,6 +157,14 @@ test('a folder is moved also if its service has made all its files again, but no
   assert.equal(listGroups(), ['moved /srv/data /srv/data.old 3'])
 })
 
+test('a tree that its service has made again has moved as a whole', () => {
+  const make = 'mkdir -p /srv/home/keys/a/b /srv/home/keys/c/d; cd /srv/home/keys'
+  sh(`${make}; echo old | tee a/b/one c/d/two ../other; touch -d '1 day ago' a/b/one c/d/two`)
+  take(50)
+  sh(`mv /srv/home/keys /srv/away; ${make}; echo newer | tee a/b/one c/d/two`)
+  assert.equal(listGroups(), ['moved /srv/home/keys /srv/away 2'])
+})
+
 test('an edited setting of any name goes back, but nothing that was written since the start or that is private', async () => {
   sh(`umask 022; mkdir /srv/till; cd /srv/till; echo sound | tee rules posts own .env.local >/dev/null; printf 'a\\0b' >index
     chmod 600 own; touch -d '1 day ago' rules own index .env.local`)

@@ -383,6 +383,14 @@ const STARTS = [
     { off: 'rm -r /srv/till; mkdir /srv/till; echo Greengage >/srv/till/orders' },
     '/srv/till',
   ],
+  [
+    'has made its keys anew deep in its folder',
+    {
+      seed: 'rm -r ./*; echo {} >state; mkdir -p a/b/c/d/e/f; seq 999 >a/b/c/d/e/f/key',
+      off: 'mv a/b/c /srv/old; mkdir -p a/b/c/d/e/f; seq 2 999 >a/b/c/d/e/f/key',
+    },
+    SHOP,
+  ],
   ['has written on', { after: 'echo Pear >>journal; header 1 1 5 >shop.db; rm pages/a.txt' }],
   ['has saved a file by replacing it', { off: 'sed -i s/Damson/Quince/ /srv/till/orders' }],
   ['has a new release', { off: `rm /opt/shop/README /opt/shop/stock.csv; ${RELEASE}` }],
@@ -426,5 +434,34 @@ test('a record keeps a database that is deleted while its service runs, but no f
   keepVanished(next, record)
   assert.equal([`${SHOP}/shop.db` in next.files, '/srv/till/orders' in next.files], [true, false])
 })
+
+test('a small folder that is made anew is a loss if its files are older than the recorded run', async () => {
+  const { record } = await play({
+    off: 'rm -r pages; mkdir pages; echo Quince | tee pages/a.txt pages/b.txt',
+  })
+  const find = async (loadedAt: number) => (await compare({ ...record, loadedAt })).missing?.place
+  assert.equal(
+    [await find(record.at + hours(1)), await find(record.at)],
+    [`${SHOP}/pages`, undefined],
+  )
+})
+
+for (const [how, back] of [
+  [
+    'its folder, also after a later save',
+    'rmdir /srv/till; mv /srv/old /srv/till; sed -i s/Pear/Fig/ /srv/till/orders',
+  ],
+  ['a copy of its file', 'cp -p /srv/old/orders /srv/till/'],
+])
+  test(`data that was saved once more at the stop is back with ${how}`, async () => {
+    const { record } = await play({
+      off: 'sed -i s/Damson/Pears/ /srv/till/orders; settle; mv /srv/till /srv/old; mkdir /srv/till',
+    })
+    const next = { ...(await takeNext()), ...(await compare(record)) }
+    await sh('seq 99 >/srv/till/orders')
+    assert.is((await compare(next)).missing?.place, '/srv/till')
+    await sh(`rm /srv/till/orders; ${back}`)
+    assert.is((await compare(next)).missing, undefined)
+  })
 
 test.run()
