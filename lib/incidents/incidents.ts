@@ -24,7 +24,7 @@ import { diagnosisOf } from './diagnosis/evidence/collect.ts'
 import { ownObjectOf } from './diagnosis/evidence/failing-checks.ts'
 import { isIntended } from './diagnosis/evidence/intended.ts'
 import type { Diagnosis } from './diagnosis/record.ts'
-import { listUpdates } from './diagnosis/record.ts'
+import { listDiagnoses, listUpdates } from './diagnosis/record.ts'
 import { isUnderWork } from './diagnosis/scene.ts'
 import { isSeenBroken } from './diagnosis/suspects/updates.ts'
 import {
@@ -41,6 +41,7 @@ import { createMerger } from './merger.ts'
 import { createMutes, type Mutes } from './mutes.ts'
 import { type StepOf, withKeptWords, withNextStep } from './next-step.ts'
 import { createOwnerAnswers, type OwnerAnswers } from './owner-answers.ts'
+import { listPastOutages } from './past-outages.ts'
 import { listAwaitedChecks } from './problems/application.ts'
 import { findStoryEnd } from './problems/details/node-restart.ts'
 import { failedServiceOf } from './problems/failed-service.ts'
@@ -245,6 +246,12 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     hasOwnRunbook: (problem: Problem) => hasOwnRunbook(problemIn(watch.id, problem, false)),
     isOwnRepair: (machine, change) => jobs?.isOwnRepair(keyIn(watch.id, machine), change) === true,
     listVainReverts: (machine) => jobs?.listVainReverts(keyIn(watch.id, machine)) ?? [],
+    lastBackAt(machine, services, since) {
+      const outages = listPastOutages(store, keyIn(watch.id, machine), since, (one) =>
+        listDiagnoses(one).some(({ service }) => services.includes(service?.name ?? '')),
+      )
+      return Math.max(0, ...outages.map(({ latest }) => latest))
+    },
     awaitsDataAfterBoot: (node) => awaitsDataAfterBoot(node, watch, clock),
     repairsOf: (id) => listRepairs(active().get(idIn(watch, id))),
     relapsesSince({ id, outage }) {

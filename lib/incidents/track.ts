@@ -91,16 +91,20 @@ const whenSeen = (
   return next
 }
 
-/** Some of its checks pass again, or its service is on its way back, and nothing else has failed. */
+/** Some of its checks pass again, or its service is on its way back, as in a reboot, and nothing else has failed. */
 const isReceding = ({ outage: before }: Problem, { outage: now }: Problem): boolean => {
   const [was, is] = [before?.diagnoses[0], now?.diagnoses[0]]
-  if (!before || !now || !was || !is) return false
+  if (!before || !now || !was) return false
   if (!now.checks.every((name) => before.checks.includes(name))) return false
   const gone = before.checks.filter((name) => !now.checks.includes(name))
   // A check that was paused, or that another incident lists now, has not come back.
   if (!gone.every((name) => now.stillWorking?.includes(name))) return false
   // Whatever the others turn out to have, the recovery must name those that came back first.
   if (gone.length > 0) return true
+  if (!is) return now.restraint === 'guest-busy'
+  // A reboot stops the service, and ends what has differed in the running state, before its checks pass.
+  if (is.cause === 'stopped' && was.cause !== 'stopped') return true
+  if (before.hasDrifted && now.hasDrifted === undefined && !is.flaw) return true
   const isOnItsWay = is.cause === 'starting' || meaningOf(is.reason).isPassing === true
   return isOnItsWay && was.cause !== 'unknown'
 }

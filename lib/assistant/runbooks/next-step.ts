@@ -188,6 +188,8 @@ const describeChoice = (
     mayPass(next.decision) ||
     problem.outage?.mayReboot ||
     listDiagnoses(problem)[0]?.doubtfulNeed ||
+    // A start that fails is tried again.
+    listDiagnoses(problem)[0]?.cause === 'starting' ||
     (problem.failedStart && next.decision.code === 'left-by-rule')
   if (course.fixesAt) return 'Open the incident to choose "Do it now" or "Leave it alone".'
   const lead = automatic === next ? 'If you do not want to wait' : 'To take the next step'

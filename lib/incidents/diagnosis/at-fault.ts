@@ -160,6 +160,11 @@ export const findFlaw = (
     'need-is-full',
     'behind-it',
   ].includes(found.reason)
+  // A look may catch a service that keeps crashing in one of its starts.
+  const { crashes = [] } = examinedIn(evidence.inside, serviceOf(evidence.state)) ?? {}
+  const hasCrashed =
+    found.reason === 'starting' && crashes.some(({ at }) => at > (evidence.state.passedAt ?? 0))
+  if (hasCrashed) return { flaw: selectOwnFlaw(readOwnError(found, evidence)) }
   if (lies || cause === 'hangs' || !(isBroken || isUnready)) return {}
   const own = readOwnError(found, evidence)
   if (own || cause === 'crashed') return { flaw: selectOwnFlaw(own) }

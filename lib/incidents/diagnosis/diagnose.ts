@@ -6,6 +6,7 @@ import { hasSupervisor } from '../../cluster/inside/home-assistant.ts'
 import type { Inside, ServiceOwner } from '../../cluster/inside/types.ts'
 import { blameNeed, findFlaw } from './at-fault.ts'
 import { diagnoseRepeatedCrashes, keepsRestarting } from './crashes.ts'
+import { meaningOfFlaw } from './errors/flaws.ts'
 import { readSigns } from './evidence/signs.ts'
 import { examinedIn, serviceOf } from './evidence/target.ts'
 import type { FoundCause, OutageEvidence } from './evidence/types.ts'
@@ -34,10 +35,11 @@ export const diagnose = (evidence: OutageEvidence): Diagnosis => {
   // No service can be restarted in a guest that has no memory left for a command.
   const service =
     reason === 'memory-full' && evidence.isSluggish ? undefined : (found.service ?? own)
-  const { suspectedNeed, needBackAt } = evidence
+  const { needBackAt } = evidence
   const signs = service && readSigns(evidence)
   const { cause } = meaningOf(reason)
   const { flaw, errorIn } = findFlaw(found, evidence)
+  const suspectedNeed = flaw && meaningOfFlaw(flaw).isOwn ? undefined : evidence.suspectedNeed
   return { ...found, cause, service, signs, suspectedNeed, needBackAt, flaw, errorIn }
 }
 

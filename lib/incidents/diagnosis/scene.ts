@@ -69,8 +69,10 @@ export type OutageScene = {
   hardwareOf?: GuestInventory['of'] | undefined
   /** Whether a container has the feature `nesting`. */
   hasNesting?: ((vmid: Vmid) => boolean) | undefined
-  /** Whether Jarvis was writing a repair into the machine at the time of a change. */
+  /** Whether Jarvis was writing a repair into the machine at the time of a change, or has put its files back since. */
   isOwnRepair?: ((machine: string, change: TimeSpan) => boolean) | undefined
+  /** When an outage of one of these services has last ended (ms), or 0 if none has after `since`. */
+  lastBackAt?: ((machine: string, services: readonly string[], since: number) => number) | undefined
   /** The reverts in the machine that have not helped, since the last change of Jarvis that has stayed there. */
   listVainReverts?: ((machine: string) => readonly VainRevert[]) | undefined
   /** Those on probation, the newest first. */

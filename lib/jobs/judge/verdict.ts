@@ -149,7 +149,7 @@ export type Verdict =
 const OTHER_ERROR = 'The first error is gone, and it now reports another one.'
 const STILL_STARTING = 'It may still be starting.'
 export const DOUBTS: Partial<Record<FaultKind, string>> = {
-  elsewhere: 'Something that it needs has failed at the same time.',
+  elsewhere: 'Something that it may need has failed at the same time.',
   starting: STILL_STARTING,
   stopped: 'Somebody may have stopped it on purpose.',
   retrying: STILL_STARTING,

@@ -1,7 +1,9 @@
 /** Tells the changes that a job of Jarvis has made from those that somebody made by hand. */
 import { minutes, seconds } from '../../base/clock.ts'
 import type { Job } from '../../base/job.ts'
-import type { Change, TimeSpan, VainRevert } from '../../cluster/changes/types.ts'
+import { isBelow } from '../../base/sanitize.ts'
+import type { Change, FileChange, TimeSpan, VainRevert } from '../../cluster/changes/types.ts'
+import type { BaselinePart } from './baseline/kind.ts'
 import { CHANGE, RETURN, type TrialInput } from './types.ts'
 
 export type TrialOrigin = { is: 'edit' | 'revert' | 'undo'; job: number }
@@ -37,8 +39,32 @@ export const findOrigin = (change: Change, jobs: readonly Job[]): TrialOrigin | 
   return undefined
 }
 
+/** The record has no former state of such an item, by which it could see that the baseline has put it right. */
+const isMendedBy = ({ path, how }: FileChange, group: BaselinePart['groups'][number]): boolean => {
+  if (group.movedTo) return isBelow(path, group.movedTo)
+  return group.how !== 'closed' && path === group.path && (how === 'unproved' || how === 'added')
+}
+
+/** Tells whether a job has put the files of this change back from the baseline, and was not undone. */
+const wasPutBack = (change: TimeSpan | Change, jobs: readonly Job[]): boolean => {
+  if (!('kind' in change) || change.kind !== 'files') return false
+  const parts = (job: Job) => (job.input as TrialInput).parts
+  const undone = jobs
+    .flatMap(parts)
+    .flatMap(({ kind, part }) => (kind === 'undo' ? (part as { job: number }).job : []))
+  return jobs
+    .filter(
+      ({ id, state, code }) => (state === 'done' || code === 'unsure') && !undone.includes(id),
+    )
+    .filter(({ endedAt = 0 }) => change.latest <= endedAt)
+    .flatMap(parts)
+    .flatMap(({ kind, part }) => (kind === 'baseline' ? (part as BaselinePart).groups : []))
+    .some((group) => change.items.some((item) => isMendedBy(item, group)))
+}
+
 /** An edit of a service that worked is the owner's change, although Jarvis has written it. */
-export const isOwnRepair = (span: TimeSpan, jobs: readonly Job[]): boolean =>
+export const isOwnRepair = (span: TimeSpan | Change, jobs: readonly Job[]): boolean =>
+  wasPutBack(span, jobs) ||
   jobs.some(
     (job) =>
       (job.input as TrialInput).hasIncident && (isDuring(span, job, CHANGE) || isOfUndo(span, job)),

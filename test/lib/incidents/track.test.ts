@@ -251,4 +251,24 @@ tracking('a service that stays failed after its device is back keeps its first c
   assert.is(withFirstCause(failed, { ...later, phase: 'clearing' }), failed)
 })
 
+tracking('the stages of a reboot do not replace what an outage was about', () => {
+  const down = (says: string, diagnoses: object[], more = {}): Problem =>
+    ({ ...problem('check.down', says), outage: { checks: ['web'], diagnoses, ...more } }) as Problem
+  const looks = [
+    [
+      down('has lost its address', [{ reason: 'filtered', cause: 'unknown' }], {
+        hasDrifted: true,
+      }),
+    ],
+    [down('has been stopped', [{ reason: 'stopped', cause: 'stopped' }])],
+    [down('is down', [], { restraint: 'guest-busy' })],
+    [down('is starting', [{ reason: 'starting', cause: 'starting' }])],
+    [],
+  ]
+  let known: ReadonlyMap<string, Tracked> = new Map()
+  for (const [at, problems] of [looks[0]!, ...looks].entries())
+    known = track(known, { problems, isOver: () => true }, minutes(5 * at)).tracked
+  assert.is([...known.values()][0]!.problem.says, 'has lost its address')
+})
+
 tracking.run()

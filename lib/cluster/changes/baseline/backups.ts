@@ -44,11 +44,13 @@ const keepOnePerPath = (
   groups: readonly FileDifference[],
   states: readonly { at: number }[],
 ): FileDifference[] =>
-  groups.filter((one) => {
+  groups.flatMap((one) => {
     const twins = groups.filter(({ path }) => path === one.path)
     const changed = twins.find(({ how }) => how === 'changed')
-    if (!changed || !twins.some(({ how }) => how === 'closed')) return true
-    return (one === changed) === (changed.lacking === 0 || !!chooseBackup([changed], states))
+    if (!changed || !twins.some(({ how }) => how === 'closed')) return one
+    const hasContent = changed.lacking === 0 || !!chooseBackup([changed], states)
+    if (one === changed) return hasContent ? { ...one, isClosed: true } : []
+    return hasContent ? [] : one
   })
 
 /** What an application has written is no difference. The copy of such a file would lack that work, so it is no source. `states` are the snapshots and backups. */

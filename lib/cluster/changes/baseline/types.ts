@@ -38,6 +38,8 @@ export type FileDifference = {
   mustBeCut?: boolean
   /** Its copy was taken from a folder of a service, where it may be a setting or data. */
   isBeside?: boolean
+  /** Beside its content, its owner or mode has changed. */
+  isClosed?: boolean
   /** It is closed only to others: each entry has its former owner, who may do all that he could. */
   sparesOwner?: boolean
   package?: string | undefined

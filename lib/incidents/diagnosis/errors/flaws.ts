@@ -12,6 +12,8 @@ type Meaning = {
   isCommon?: true
   /** The fault lies in another service. */
   isOfNeed?: true
+  /** No failure of another service can bring it about. */
+  isOwn?: true
 }
 
 /** The first flaw that fits counts: a port may be taken while a configuration is loaded. */
@@ -66,6 +68,7 @@ const meanings = {
       'A program that it needs is missing.',
     ],
     advice: 'Install the missing part again.',
+    isOwn: true,
     backup: 'second',
   },
   'damaged-data': {
@@ -74,6 +77,7 @@ const meanings = {
     says: ['Its data in {subject} seems to be damaged.', 'Its data seems to be damaged.'],
     advice: 'Keep a copy of the damaged data before you repair or restore it.',
     backup: 'next',
+    isOwn: true,
   },
   'missing-file': {
     pattern:
@@ -88,6 +92,7 @@ const meanings = {
       /syntax ?error|pars(?:e|ing) ?error|(?:error|failed|unable|cannot|could not).{0,20}\b(?:pars|(?:load|read)\w* (?:the )?(?:config|setting))|(?:unknown|unrecogni[sz]ed|invalid|bad) (?:\w+ )?(?:variable|option|directive|keyword|flag|parameter|setting|config|entry|command)|config(?:uration)?(?: file)? error|option \S+ is required|yaml: line|PHP Fatal error|\. Refusing\.$| in \/etc\/\S+:\d+|\.(?:conf|cfg|ya?ml|toml|ini):\d+|line \d+ of \/etc/i,
     says: ['It reports an error in {subject}.', 'It reports an error in its configuration.'],
     advice: 'It will not work until the error is corrected.',
+    isOwn: true,
     backup: 'second',
   },
   // The service has ended with a new error of no known kind. Its line says all that is known.

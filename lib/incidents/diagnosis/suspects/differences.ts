@@ -14,6 +14,7 @@ import {
 import { isCodeName } from '../../../cluster/changes/programs/listing.ts'
 import { isFileOf } from '../../../cluster/changes/services/compare.ts'
 import { isCleared, type OpenChange, ROUNDING_MS, type SuspectInquiry } from './inquiry.ts'
+import { isDeniedTo } from './naming.ts'
 import { MOST_TOGETHER, mayBeClosedOnPurpose } from './together.ts'
 
 /** `log` has what the service has logged since it last worked. It is only searched, and never shown. */
@@ -24,6 +25,8 @@ export type DifferenceInquiry = SuspectInquiry & {
   ofOthers?: readonly OpenChange[] | undefined
   log: string
   failsInside: boolean
+  /** It has got as far as its data, and has found that damaged. */
+  hasReadItsData?: boolean
   isInBackup?(one: FileDifference): boolean
   isInData?(one: FileDifference): boolean
   /** Tells whether it lies where a database server of the service keeps its data. */
@@ -129,6 +132,10 @@ const hasTakenAccounts = (
   isBelow(ACCOUNT_FILES[0]!, path) &&
   state.some(({ kind, isNew }) => kind === 'user' && !isNew)
 
+/** A service that finds its data damaged or is kept out has got that far without a file that it has neither loaded nor named. */
+const mayLackCode = ({ flaw }: DifferenceInquiry): boolean =>
+  flaw?.kind !== 'damaged-data' && flaw?.kind !== 'denied'
+
 const isUsed = (one: FileDifference, inquiry: DifferenceInquiry): boolean => {
   const { name, kind, packages, libraries, mapped = [], roots, program } = inquiry.service
   // Each upgrade deletes the former file of a library, and the loader names one that it really misses.
@@ -144,7 +151,12 @@ const isUsed = (one: FileDifference, inquiry: DifferenceInquiry): boolean => {
   const needsDocker = kind === 'container' || name === 'docker.service'
   if (needsDocker && [...one.loadedBy, one.package ?? ''].some((word) => OF_DOCKER.test(word)))
     return true
-  if ([...packages, ...libraries, ...mapped].includes(one.package ?? '')) return true
+  // Users move folders within the data, but not out of it.
+  if (one.movedTo && inquiry.isInData?.(one) && !inquiry.isInData({ ...one, path: one.movedTo }))
+    return true
+  const isOfPackage = [...packages, ...libraries, ...mapped].includes(one.package ?? '')
+  if (isOfPackage && (one.how === 'closed' || one.how === 'moved' || mayLackCode(inquiry)))
+    return true
   const places = [...roots.map(({ path }) => path), ...Object.keys(program?.places ?? {})]
   return places.some((place) => isBelow(one.path, place) || isBelow(place, one.path))
 }
@@ -246,6 +258,28 @@ const findMovedProgram = (
   )
 }
 
+/** The record has read this very edit, and has found that it alters nothing or has proved itself. */
+const isAcquitted = (
+  { how, path, at, hasShrunk, isClosed }: FileDifference,
+  recorded: readonly OpenChange[],
+  { changes = [], copies, service }: DifferenceInquiry,
+): boolean =>
+  how === 'changed' &&
+  !hasShrunk &&
+  !isClosed &&
+  !recorded.some(({ subject }) => subject === path) &&
+  changes.some(
+    (save) =>
+      save.kind === 'files' &&
+      save.latest >= at - ROUNDING_MS &&
+      save.services?.includes(service.name) &&
+      save.items.some((one) => one.path === path && copies.has(one.before?.id)),
+  )
+
+/** What a file holds cannot be the reason why it may not be read. */
+const isUnread = (one: FileDifference, { flaw }: DifferenceInquiry): boolean =>
+  one.how === 'changed' && !one.isLink && !one.isClosed && isDeniedTo(one.path, flaw)
+
 /** `recorded` are the open changes of the same service. */
 export const joinDifferences = (
   recorded: readonly OpenChange[],
@@ -266,6 +300,8 @@ export const joinDifferences = (
       !isBelow(splitPath(one.path).path, DOCUMENTS) &&
       !isCleared(one.at, inquiry) &&
       !isOfUpdate(one) &&
+      !isUnread(one, inquiry) &&
+      !isAcquitted(one, recorded, inquiry) &&
       recorded.every((change) => !covers(one, change) || givesWay(change, one, inquiry)),
   )
   const isNamed = (one: FileDifference): boolean =>
@@ -279,7 +315,7 @@ export const joinDifferences = (
   // Jarvis cannot know all that a service opens, so the other losses are suspects if it fails and nothing else has changed.
   if (found.some(({ isOwn, naming }) => isOwn || naming > 0) || !inquiry.failsInside) return found
   const others = open.filter((one) => !related.includes(one)).sort((a, b) => b.at - a.at)
-  const losses = others.filter(isLoss).slice(0, MOST_TOGETHER)
+  const losses = inquiry.hasReadItsData ? [] : others.filter(isLoss).slice(0, MOST_TOGETHER)
   const hidden = others
     .filter(({ lacking }) => lacking === 0)
     .filter(

@@ -189,6 +189,7 @@ export const listCandidates = (
       ofOthers: candidates.filter((other) => other.machine === machine),
       log,
       failsInside,
+      hasReadItsData: hasAccess,
       isInBackup: (one) => inBackup.includes(one),
       isInData: (one) => listHolders(one).length > 0,
       isInStore: (one) => listHolders(one).some(({ hasServer }) => hasServer),
@@ -212,7 +213,7 @@ export const listCandidates = (
     const isInEffect = Math.max(suspect.at, loadedAt) > passedAt - ROUNDING_MS
     return isInEffect && suspect.isOwn ? { effect, newPort } : {}
   }
-  return weighChanges(candidates, { since, flaw, failedLoadAt }, observe).map((one) =>
+  return weighChanges(candidates, { since, flaw: loggedFlaw, failedLoadAt }, observe).map((one) =>
     isKeyOf('node', one.machine) ? { ...one, isOfService: true } : nameOnNode(one, scene),
   )
 }

@@ -76,6 +76,9 @@ const bringsFailingPath = (was: string, is: string, { flaw }: Clues): boolean =>
   (flaw?.kind === 'denied' || flaw?.kind === 'missing-file') &&
   [...listWords(is)].some((word) => isBelow(flaw.subject ?? '', word) && !was.includes(word))
 
+export const isDeniedTo = (path: string, flaw: Flaw | undefined): boolean =>
+  flaw?.kind === 'denied' && flaw.subject === path
+
 /** Returns 0 if nothing points to the change, and 3 if the error names both its file and its content, or its new path. */
 export const rateNaming = (item: FileChange, clues: Clues): number => {
   const { error, flaw } = clues
@@ -91,6 +94,8 @@ export const rateNaming = (item: FileChange, clues: Clues): number => {
     if (isMentioned || isAbove) return 2
     if (flaw?.kind === 'denied') return 1
   }
+  // What a file holds cannot be the reason why it may not be read.
+  if (item.how === 'edited' && item.after?.type === 'file' && isDeniedTo(item.path, flaw)) return 0
   if (item.how === 'deleted' && isAbove) return 2
   const [was = '', is = ''] = (item.how !== 'unproved' && readVersions(item, clues)) || []
   if (bringsFailingPath(was, is, clues)) return 3

@@ -16,7 +16,7 @@ import type { Candidate, FailingProblem } from './types.ts'
 /** A relapse comes within half an hour, so a change that has worked for twice as long has outlasted it. */
 const OUTLASTS_MS = hours(1)
 /** A change of Friday evening may show only on Monday. */
-const RECENT_MS = days(3)
+export const RECENT_MS = days(3)
 
 /** Lists the own changes of the services after `since` (ms), whatever their starts and checks have proved. */
 const reopenChanges = (

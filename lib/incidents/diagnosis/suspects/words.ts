@@ -32,8 +32,9 @@ const describeSetting = ({ key, before, after }: SettingChange): string => {
   return `its ${setting} was changed from ${gone.join(',')} to ${come.join(',')}`
 }
 
+/** Each of them may be a file or a folder. */
 const nameWithOthers = (name: string, paths: readonly unknown[]): string =>
-  paths.length > 1 ? `${name} and ${count(paths.length - 1, 'other file')}` : name
+  paths.length > 1 ? `${name} and ${count(paths.length - 1, 'other path')}` : name
 
 const describeDifference = (
   path: string,
@@ -164,7 +165,7 @@ export const nameWayBack = ({
     return [['go', `back to ${formerVersion ?? 'the former image'} of ${subject}`]]
   if (kind === 'version') return [['go', `back to ${formerVersion ?? 'the former version'}`]]
   if (how === 'permissions')
-    return [['revert', `the permissions of ${nameWithOthers(basename(subject), changes)}`]]
+    return [['revert', `the permissions of ${nameWithOthers(name, changes)}`]]
   if (how === 'added') return [['set', `${basename(subject)} aside`]]
   if (how === 'deleted') return [['restore', name]]
   if (smallest) return [['revert', `${basename(subject)} to the last version that worked`]]

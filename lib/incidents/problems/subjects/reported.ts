@@ -1,6 +1,6 @@
 /** Applications that a person has reported as broken, although nothing is seen to fail. */
 
-import { days } from '../../../base/clock.ts'
+import { days, seconds } from '../../../base/clock.ts'
 import { isKeyOf } from '../../../base/keys.ts'
 import { harmless, nameOf } from '../../../base/sanitize.ts'
 import type { Application } from '../../../cluster/applications/types.ts'
@@ -9,7 +9,7 @@ import { findError } from '../../diagnosis/errors/decisive-line.ts'
 import { examinedIn } from '../../diagnosis/evidence/target.ts'
 import { describePast, meaningOf } from '../../diagnosis/reasons.ts'
 import type { Diagnosis } from '../../diagnosis/record.ts'
-import { listRecentSuspects } from '../../diagnosis/suspects/relapses.ts'
+import { listRecentSuspects, RECENT_MS } from '../../diagnosis/suspects/relapses.ts'
 import { listSteps } from '../../repairs/sequences.ts'
 import { restartService } from '../../repairs/service.ts'
 import { FACT, failure, subject } from '../define.ts'
@@ -18,6 +18,23 @@ import type { Finding, ProblemRule, Scene } from '../types.ts'
 
 /** Without a recent change, an error is new if the log first has it within this time before the report. */
 const NEW_ERROR_MS = days(1)
+
+/** A log is dated so roughly that the last error of an outage may seem to follow its end by this much. */
+const LAGS_MS = seconds(15)
+
+/** The errors of an outage that is over say nothing about a later report. A loss of data is found at the end of one. */
+const findBackAt = (
+  { machine, at }: BrokenReport,
+  { services }: Application,
+  scene: Scene,
+): number => {
+  const names = services.map(({ name }) => name)
+  const losses = (scene.changes?.surveyor?.data.listLacking(machine) ?? [])
+    .filter(({ name }) => names.includes(name))
+    .map((one) => one.at)
+  const ends = [scene.lastBackAt?.(machine, names, at - RECENT_MS) ?? 0, ...losses]
+  return Math.max(0, ...ends.filter((end) => end <= at)) + LAGS_MS
+}
 
 const diagnose = (
   { services }: Application,
@@ -44,8 +61,10 @@ const findingOf = (report: BrokenReport, scene: Scene): Finding[] => {
   const application = scene.applicationsOf?.(machine).find(({ id }) => id === report.application)
   if (!application?.services.length) return []
   const changes = listRecentSuspects(report, application.services, scene)
-  const passedAt =
-    changes.length > 0 ? Math.min(...changes.map((one) => one.at)) : at - NEW_ERROR_MS
+  const passedAt = Math.max(
+    changes.length > 0 ? Math.min(...changes.map((one) => one.at)) : at - NEW_ERROR_MS,
+    findBackAt(report, application, scene),
+  )
   const diagnoses = [diagnose(application, machine, passedAt, scene)]
   const { advice, says } = meaningOf('reported-broken')
   return [

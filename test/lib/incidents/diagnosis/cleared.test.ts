@@ -4,7 +4,7 @@ import { hours, seconds } from '../../../../lib/base/clock.ts'
 import { findSuspects } from '../../../../lib/incidents/diagnosis/outages.ts'
 import { listSettingSuspects } from '../../../../lib/incidents/diagnosis/suspects/settings.ts'
 import { findWayBack } from '../../../../lib/incidents/repairs/changes.ts'
-import { listVainReverts } from '../../../../lib/jobs/trials/origin.ts'
+import { isOwnRepair, listVainReverts } from '../../../../lib/jobs/trials/origin.ts'
 import { suite } from '../../../support/uvu.ts'
 
 const test = suite('changes that are cleared')
@@ -224,6 +224,29 @@ test('a disk that has only grown is no suspect', () => {
     changed.map((one) => count(`pool:${one}`)),
     [0, 1, 1, 1],
   )
+})
+
+test('what Jarvis has put back from the baseline is repaired, until that is undone', () => {
+  const groups = [
+    { how: 'changed', path: '/usr/lib/libz.so' },
+    { how: 'moved', path: '/etc/db', movedTo: '/etc/db.bak' },
+  ]
+  const job = (id: number, kind: string, part: object) => ({
+    id,
+    state: 'done',
+    endedAt: SINCE,
+    steps: [],
+    input: { parts: [{ kind, part }] },
+  })
+  const changes = [
+    record(1, { path: '/usr/lib/libz.so', how: 'unproved' }),
+    record(2, { path: '/etc/db.bak/db.conf', how: 'deleted' }),
+    edit(3, '/etc/db/db.conf'),
+    { ...record(4, { path: '/usr/lib/libz.so', how: 'unproved' }), latest: SINCE + 1 },
+  ]
+  const list = (...jobs) => changes.filter((one) => isOwnRepair(one, jobs)).map(({ id }) => id)
+  const revert = job(7, 'baseline', { groups })
+  assert.equal([list(revert), list(job(8, 'undo', { job: 7 }), revert)], [[1, 2], []])
 })
 
 test.run()

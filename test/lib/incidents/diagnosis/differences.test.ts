@@ -362,4 +362,46 @@ end
   )
 })
 
+test('a file that the service has neither loaded nor named explains no damaged data, and is only a guess for a denial', () => {
+  const tool = differ('deleted', '/usr/bin/shop-benchmark', { package: 'shop' })
+  const find = (kind: string, one = tool) =>
+    join([one], { flaw: { kind }, failsInside: true, hasReadItsData: kind === 'damaged-data' })
+  assert.equal([find('damaged-data'), find('denied')], [[], [`difference ${tool.path} 0 other`]])
+  assert.equal(find('other'), [`difference ${tool.path} 0 own`])
+  assert.equal(find('damaged-data', { ...tool, loadedBy: [service.name] }), find('other'))
+})
+
+test('the content of a file is not why it may not be read', () => {
+  const path = '/etc/shop/Shopfile'
+  const clues = { flaw: { kind: 'denied', subject: path }, error: `open ${path}: denied` }
+  assert.equal(join([differ('changed', path), differ('closed', '/etc/shop')], clues), [
+    'difference /etc/shop 3 own',
+  ])
+  assert.equal(join([differ('changed', path, { isClosed: true })], clues), [
+    `difference ${path} 3 own`,
+  ])
+})
+
+test('an edit that the record has found harmless is no suspect of the baseline either', () => {
+  const path = '/etc/shop/Shopfile'
+  const items = [{ path, how: 'edited', before: { id: 'a' } }]
+  const find = (latest: number) =>
+    join([differ('changed', path)], {
+      error: `cannot use ${path}`,
+      copies: { has: () => true },
+      changes: [{ kind: 'files', latest, services: [service.name], items }],
+    })
+  assert.equal([find(NOW), find(NOW - hours(1))], [[], [`difference ${path} 2 own`]])
+})
+
+test('a folder that has left the data of a service is its suspect, but one that has moved within is not', () => {
+  const isInData = ({ path }): boolean => path.startsWith('/home/shop/')
+  const find = (movedTo: string) =>
+    join([differ('moved', '/home/shop/keys', { movedTo })], { isInData })
+  assert.equal(
+    [find('/srv/keys'), find('/home/shop/old')],
+    [['difference /home/shop/keys 0 own'], []],
+  )
+})
+
 test.run()

@@ -88,7 +88,7 @@ test('a unit that has failed together with its database is not rolled back', asy
   })
   await t.scene.pass(minutes(4))
   t.unit(303).conduct = undefined
-  assert.match((await t.ended(id)).text, 'Something that it needs has failed at the same time.')
+  assert.match((await t.ended(id)).text, 'Something that it may need has failed at the same time.')
   assert.not.ok(hasRolledBack(t))
 })
 
