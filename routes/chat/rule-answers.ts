@@ -101,9 +101,9 @@ export const createRules = (app: RulesContext): Rules => {
     answer(question, request) {
       const command = commandsFor(request.reader.caller.scope).run(question)
       if (!command) {
-        const report = readBrokenOrder(app, question, request)
-        if (report) return report
         const now = world(request)
+        const report = readBrokenOrder(app, question, now, request)
+        if (report) return report
         const answer =
           intents().order(question, now) ??
           recall(memory, question, request.reader) ??

@@ -102,7 +102,7 @@ export const listUrgentButtons = (world: IntentContext): string[] =>
   listButtons(listCritical([], world), world)
 
 export const headlineOf = ({ incident, name, says, words }: PresentProblem): string =>
-  `Incident ${incident}: ${plainText(name)} ${plainText(says)}. ${plainText(words?.changed ?? '')}`.trim()
+  `Incident ${incident}: ${plainText(name)} ${plainText(says)}. ${words?.changed ? plainText(words.changed) : ''}`.trim()
 
 const showIncident = (problem: PresentProblem, text = ''): IntentAnswer => ({
   intent: 'offer',
