@@ -121,6 +121,14 @@ const listFiles = (
     )
 }
 
+/** Jarvis copies each text, so a file without a copy is binary or holds a key. Without copies, only the editor can tell. */
+const mayBeText = ({ sites }: AppContext, { site, machine = '' }: JudgedApplication) => {
+  const { copies, surveyOf } = sites.find(site)?.changes ?? {}
+  const files = copies?.isOn() ? surveyOf?.(machine)?.files : undefined
+  return (path: string): boolean =>
+    !files || files[path]?.size === 0 || copies!.has(files[path]?.id)
+}
+
 const MOST_FOLDERS = 8
 
 /** A container sees only its volumes. A unit may use any mount of its machine, so all count for it. */
@@ -174,6 +182,7 @@ const readPage = (app: AppContext, caller: Caller, application: JudgedApplicatio
   const state = readState(app, caller, application)
   const protection = readProtection(app, application)
   const isAdmin = caller.scope === 'admin'
+  const isText = mayBeText(app, application)
   const since = state.now - days(SHOWN_DAYS)
   const outages = checks.map(
     (name) => app.checks.outages(name).filter(({ from }) => from > since).length,
@@ -186,7 +195,9 @@ const readPage = (app: AppContext, caller: Caller, application: JudgedApplicatio
     updates: createUpdateFinder(app)(application),
     files: listFiles(app, application),
     editor:
-      isAdmin && protection ? (path) => paths.fileEditor(protection.ref, { path }) : undefined,
+      isAdmin && protection
+        ? (path) => (isText(path) ? paths.fileEditor(protection.ref, { path }) : undefined)
+        : undefined,
     history: listEntries(readPast(app, application)),
     mayAct: caller.scope !== 'view',
     settings: isAdmin

@@ -49,7 +49,7 @@ export type AppPage = AppState & {
   assurances: readonly Assurance[]
   updates: AppUpdates | undefined
   files: readonly string[]
-  editor: ((path: string) => string) | undefined
+  editor: ((path: string) => string | undefined) | undefined
   history: readonly HistoryEntry[]
   mayAct: boolean
   /** Only an admin gets these forms. */

@@ -96,14 +96,15 @@ export const partsPanel = (m: ApplicationPartsView): Html => {
 
 const UNFOLDED_FILES = 6
 
-/** `editor` returns the page that edits a file, and is undefined for those who may not. */
+/** `editor` returns the page that edits a file, unless it is no text. It is undefined for those who may not edit. */
 export const filesPanel = (
   files: readonly string[],
-  editor?: (path: string) => string,
+  editor?: (path: string) => string | undefined,
 ): Html | '' => {
   if (files.length === 0) return ''
   const rows = files.map((path) => {
-    const edit = editor ? linkButton({ text: 'Edit', href: editor(path) }) : ''
+    const href = editor?.(path)
+    const edit = href ? linkButton({ text: 'Edit', href }) : ''
     const steps = shown(path).split(/(?<=\/)/)
     return html`<li><p><code>${steps.map((step) => html`${step}<wbr>`)}</code></p>${edit}</li>`
   })

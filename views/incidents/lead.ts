@@ -49,13 +49,15 @@ export const tellProblem = (problem: Told): { verdict: string; why: string } => 
   return { verdict: shown(withStop(headline)), why: shortenPaths(text, problem) }
 }
 
-export const quoteLastError = ({ lastError, incident }: IncidentLead): string =>
-  lastError ? cut(shortenPaths(shown(lastError), incident), 200) : ''
+export const quoteLastError = ({ lastError }: IncidentLead): string =>
+  lastError ? cut(shown(lastError), 200) : ''
 
 /** The likeliest suspect is the evidence. Settings and versions count only if they are the cause. */
 export const findDifference = ({ changes, incident }: IncidentLead): DiffView | undefined => {
   const change = changes?.changes.find(({ isSuspect }) => isSuspect)
-  const isCause = incident.outage?.suspects?.[0]?.isCause
+  const { isCause, difference, changes: ids = [] } = incident.outage?.suspects?.[0] ?? {}
+  // The button is for what only the baseline has shown, and the diff of another suspect would pass for that.
+  if (difference && !ids.includes(change?.id ?? 0)) return undefined
   return change?.differences?.[0] ?? (change && isCause ? compareItems(change) : undefined)
 }
 

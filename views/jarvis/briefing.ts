@@ -87,7 +87,8 @@ const describeNeed = ({ is, problem }: JarvisState, extra: PanelData): string =>
   const name = isTitle ? `“${shown(problem.name)}”` : shown(nameCause(problem))
   if (is === 'repairing') return `I am repairing ${name}.`
   if (is === 'examining') return `I am examining ${name}.`
-  const { button } = problem.step ?? {}
+  const { button, isQuestion } = problem.step ?? {}
+  if (isQuestion) return `I need your answer about ${name}.`
   if (extra.approvalOf?.(problem.incident) !== undefined || (button && !button.isPage))
     return `I know what to try for ${name}, and need your approval.`
   return `I am afraid that I need your help with ${name}.`

@@ -34,6 +34,7 @@ const findActivityOn = (problem: PresentProblem, extra: PanelData): JarvisActivi
   if (extra.approvalOf?.(problem.incident) !== undefined) return 'waiting'
   if (extra.isInvestigated?.(problem.incident)) return 'examining'
   if (problem.step?.activity) return problem.step.activity
+  if (problem.step?.isQuestion) return 'waiting'
   if (problem.state === 'acting' || problem.state === 'verifying') return 'repairing'
   return isOutage(problem) ? 'waiting' : 'watching'
 }

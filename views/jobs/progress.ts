@@ -96,6 +96,10 @@ const verdictLine = ({ sign, text }: JobVerdict): Html =>
 const stopForm = (job: number): Html =>
   html`<form method="post" action="${paths.jobAction(job, 'cancel')}">${button({ text: 'Stop this job', asks: true })}</form>`
 
+/** The next step of an incident may have the same button under a longer name. */
+const dropOffered = (buttons: JobCourse['undo'] = [], step: Standing['step']): JobCourse['undo'] =>
+  buttons.filter(({ path }) => !step?.answers?.some((one) => one.path === path))
+
 export const undoButtons = (name: string, buttons: JobCourse['undo'] = []): Html | '' =>
   buttons.length > 0
     ? html`<div class="steps">${buttons.map((one) => stepButton({ name, severity: 'info' }, one))}</div>`
@@ -125,7 +129,7 @@ export const progressCard = (progress: JobProgressView): Html => {
 <h2 id="progress-title">${shown(title)}</h2>
 <p class="job-end" role="status">${verdictLine(progress)}</p>
 <div>${steps.length > 0 ? fold('progress-steps', 'Steps', stepList(steps)) : ''}${output ? listingFigure(shownListing({ title: 'Output', lines: output.split('\n') })) : ''}</div>
-<div class="next" aria-live="polite">${nextOf(progress)}${isRunning ? '' : undoButtons(title, progress.undo)}</div>
+<div class="next" aria-live="polite">${nextOf(progress)}${isRunning ? '' : undoButtons(title, dropOffered(progress.undo, standing?.isPresent && !progress.button ? standing.step : undefined))}</div>
 <div class="steps"><form method="dialog">${button({ text: isRunning ? 'Close and let it run' : 'Close' })}</form>${job && isRunning ? stopForm(job) : ''}${standing ? html`<a href="${paths.incident(standing.incident.id)}">View incident</a>` : ''}${job ? html`<a href="${paths.job(job)}">View log</a>` : ''}</div>
 </section>`
 }
@@ -138,6 +142,7 @@ type Repair = {
   mayAct: boolean
   reader?: string | undefined
   lastRepair?: ShownRepair | undefined
+  step?: Standing['step']
 }
 
 const decisionLine = (approval: Approval, m: Repair): Html | '' => {
@@ -160,6 +165,6 @@ export const repairPanel = (m: Repair): Html | '' => {
     state: 'fresh',
     now,
     limit: Number.POSITIVE_INFINITY,
-    body: html`<p class="job-end">${verdictLine(verdict)}</p>${fold('repair-steps', 'Steps', details)}${undoButtons(job.title, course.undo)}${isRunning && mayAct ? html`<div class="steps">${stopForm(job.id)}</div>` : ''}`,
+    body: html`<p class="job-end">${verdictLine(verdict)}</p>${fold('repair-steps', 'Steps', details)}${undoButtons(job.title, dropOffered(course.undo, m.step))}${isRunning && mayAct ? html`<div class="steps">${stopForm(job.id)}</div>` : ''}`,
   })
 }

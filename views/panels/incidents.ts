@@ -103,10 +103,14 @@ const noteOf = (incident: Incident, fix: Fix | undefined): string => {
   return `${causeOf(incident)}${advice.trim()}`
 }
 
-const fixOf = (incident: Incident, { approvalOf, repairOf }: PanelData): Fix | undefined => {
+const fixOf = (
+  incident: Incident,
+  { approvalOf, repairOf, problems }: PanelData,
+): Fix | undefined => {
   const { id, kind, object, name, severity, state, endedAt } = incident
   const approval = approvalOf?.(id)
-  const isBusy = approval === undefined && (state === 'acting' || state === 'verifying')
+  const isAsked = problems?.some((one) => one.incident === id && one.step?.isQuestion)
+  const isBusy = approval === undefined && !isAsked && (state === 'acting' || state === 'verifying')
   if (endedAt !== undefined || isClearing(incident) || isBusy) return undefined
   return { kind, object, name, severity, state, approval, repair: repairOf?.(id, object) }
 }

@@ -136,7 +136,7 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<Input> => 
       if (input.wanted && hasRun && !(await awaitWorking(context, input.wanted, isLate)))
         return goOn()
       if (input.fault?.reason === 'reported-broken')
-        return 'Only you can tell whether it has helped.'
+        return 'No check shows whether such a step helps, so Jarvis goes by your answer.'
       if (input.fault?.reason === 'flapping') return 'Only time will tell whether it has helped.'
       // The facts of a node are read only every few minutes.
       const ofNode =

@@ -251,4 +251,6 @@ export type TrialInput = InSite & {
   reverted?: (number | string)[] | undefined
   /** An incident tells of the outage already. */
   hasIncident: boolean
+  /** That incident only had the word of a person, while the application ran. */
+  wasOnlyReported?: boolean | undefined
 }

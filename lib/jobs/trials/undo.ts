@@ -4,7 +4,7 @@ import { toAppError } from '../../base/errors.ts'
 import { someOf } from '../../base/format.ts'
 import type { Job } from '../../base/job.ts'
 import { harmless } from '../../base/sanitize.ts'
-import { describePath } from '../../cluster/changes/baseline/containers.ts'
+import { describePath, splitPath } from '../../cluster/changes/baseline/containers.ts'
 import type { RevertDiff } from '../../cluster/changes/types.ts'
 import { machineKey } from '../../cluster/machine.ts'
 import { once } from '../steps/step.ts'
@@ -47,6 +47,15 @@ type UndoPart = {
 
 const listGroups = (parts: UndoPart['parts']): BaselinePart['groups'] =>
   parts.flatMap(({ kind, part }) => (kind === 'baseline' ? (part as BaselinePart).groups : []))
+
+/** What was there before a put-back is often nothing. */
+const warnOfReturn = ({ how, path, movedTo }: BaselinePart['groups'][number]): string[] => {
+  if (movedTo)
+    return [
+      `${describePath(path)} moves to ${splitPath(movedTo).path} again, with all data that has been written to it since.`,
+    ]
+  return how === 'deleted' ? [`${describePath(path)} is deleted again.`] : []
+}
 
 const requireAsPutBack = async (at: InGuest, folder: string, path: string): Promise<void> => {
   const paths = [path, `${folder}/new${path}`]
@@ -143,14 +152,14 @@ const planUndoOfScript = async (
   request: TrialRequest,
   part: UndoPart,
   { paths, services }: ScriptPart,
-  { hasIncident }: TrialInput,
+  { hasIncident, wasOnlyReported }: TrialInput,
 ): Promise<PlannedPart<UndoPart>> => {
   const { jobs } = request
   const { copies } = record.of(toSaved(jobs, part.job), KEEP)['kept files']!
   await requireCopies(request, part.folder, copies)
   const saved = { [KEEP]: jobs.saved(part.job, KEEP), [CHANGE]: jobs.saved(part.job, CHANGE) }
   const warnings = ['What the script has changed outside these folders stays.']
-  if (hasIncident)
+  if (hasIncident && !wasOnlyReported)
     warnings.push('The application was down before the script, so it will probably fail again.')
   const subject = someOf(paths, 10)
   return {
@@ -201,7 +210,10 @@ export const createUndoKind = (kinds: Record<string, TrialKind<unknown>>): Trial
       ? [`This removes the containers of ${someOf(added)}. Their volumes stay.`]
       : []
     warnings.push(...(versions?.undoWarnings ?? []))
-    if (input.hasIncident)
+    for (const { path, after } of differences)
+      if (!after) warnings.push(`${path} is deleted again.`)
+    warnings.push(...groups.flatMap(warnOfReturn))
+    if (input.hasIncident && !input.wasOnlyReported)
       warnings.push(`The application was down before the ${work}, so it will probably fail again.`)
     return {
       part,

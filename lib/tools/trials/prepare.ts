@@ -7,7 +7,7 @@ import { isLostFolder } from '../../cluster/changes/services/compare.ts'
 import type { Change, FaultyFile } from '../../cluster/changes/types.ts'
 import type { ServiceOwner } from '../../cluster/inside/types.ts'
 import { describePlace, machineKey } from '../../cluster/machine.ts'
-import { listSuspects } from '../../incidents/diagnosis/record.ts'
+import { isReported, listSuspects } from '../../incidents/diagnosis/record.ts'
 import { fingerprintOf, seeGuest } from '../../jobs/steps/guest-mark.ts'
 import { planStarts } from '../../jobs/trials/expected.ts'
 import { planMounts } from '../../jobs/trials/files/mounts.ts'
@@ -211,6 +211,7 @@ export const prepareChange = async (
     going: planned.find((one) => one.going)?.going,
     expected: isLook ? undefined : expected,
     hasIncident: outages.length > 0 || args.script?.mandate !== undefined,
+    wasOnlyReported: outages.length > 0 && outages.every((outage) => isReported({ outage })),
   }
   const identities = parts.map(({ kind, part }) => ({
     kind,

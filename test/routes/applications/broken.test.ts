@@ -208,4 +208,49 @@ test('the chat and curl report it too, but a viewer does not', async () => {
   assert.is(stage.incidents.active().filter(({ outage }) => outage).length, 1)
 })
 
+test('the chat finds an application by each name that it knows', async () => {
+  const { stage, until } = await openApp(/^Immich$/, [])
+  const ask = async (text: string): Promise<string> => {
+    const turn = stage.chat.ask({ text, caller: desk, origin: 'web' })
+    await until(() => !['queued', 'running'].includes(stage.chat.turn(turn.id).state))
+    return said(stage.chat.turn(turn.id))
+  }
+  assert.match(await ask('paperless is broken'), /no failure of Paperless.*opened incident/)
+  assert.match(await ask('adguard is broken'), /no failure of AdGuard.*opened incident/)
+  assert.match(await ask('immich is not working'), /no failure of Immich.*opened incident/)
+  assert.match(await ask('paperless works again'), /noted that Paperless.* works again/)
+  for (const text of ['management is broken', 'what is the time', 'paperless works again'])
+    assert.not.match(await ask(text), /opened incident|no name/)
+})
+
+test('while Jarvis waits for the answer it repairs nothing, and then offers one Undo that claims no outage', async () => {
+  const { stage, alice, id, press, incident, step, until } = await openEdited()
+  await press('It is broken')
+  await press('Revert the edit of configuration.yaml')
+  assert.not.match(await alice.read('/'), 'I am repairing')
+  assert.match(await alice.read(paths.incidents()), paths.appAction(id, 'works'))
+  await press('It is still broken')
+  const [{ path }] = step().answers
+  const page = await alice.read(paths.incident(incident().id))
+  assert.is(page.split(`action="${path}"`).length, 2)
+  assert.not.match(page, 'Only you can tell')
+  await alice.post(path)
+  await until(() => stage.safety.approvals.waiting().length > 0)
+  assert.not.match(JSON.stringify(stage.safety.approvals.waiting()), 'was down before')
+})
+
+test('it quotes no error of an outage that is over', async () => {
+  const { stage, alice, unit, until, press, incident } = await openApp(/^home( ?assistant)?$/i)
+  const at = stage.clock.now()
+  unit().log = [{ firstAt: at, at, text: 'ERROR failed to load the model' }]
+  unit().state = 'failed'
+  const isDown = () => stage.incidents.active().some(({ outage }) => outage)
+  await until(isDown)
+  await until(() => !isDown(), minutes(15))
+  await stage.pass(minutes(2))
+  unit().log = [{ firstAt: at, at, text: 'ERROR failed to load the model' }]
+  await press('It is broken')
+  assert.not.match(await alice.read(paths.incident(incident().id)), /log says: [^<]*load the model/)
+})
+
 test.run()
