@@ -12,6 +12,7 @@ import { isMerged } from '../../base/sentences/facts.ts'
 import { type SiteId, siteOfKey } from '../../base/sites.ts'
 import { machineKey } from '../../cluster/machine.ts'
 import type { Incidents } from '../../incidents/incidents.ts'
+import { isAboutData } from '../../incidents/recovered-data.ts'
 import { inputOf, type RunbookInput } from '../../incidents/repairs/plan.ts'
 import type { RepairOutcome } from '../../incidents/repairs/repair.ts'
 import type { Incident } from '../../incidents/store.ts'
@@ -138,10 +139,10 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<Input> => 
       if (input.fault?.reason === 'reported-broken')
         return 'No check shows whether such a step helps, so Jarvis goes by your answer.'
       if (input.fault?.reason === 'flapping') return 'Only time will tell whether it has helped.'
-      // The facts of a node are read only every few minutes.
-      const ofNode =
-        input.startsJob && isKeyOf('node', input.object) && incidents.find(input.incident)
-      if (ofNode) void options.readAgain(ofNode).catch(() => undefined)
+      // The facts of a node are read only every few minutes, and the data of a service more rarely still.
+      const open = input.startsJob && incidents.find(input.incident)
+      if (open && (isKeyOf('node', input.object) || isAboutData(open)))
+        void options.readAgain(open).catch(() => undefined)
       let hasAsked = false
       let isRead = false
       for (let next = 0; !isOver(input); ) {
