@@ -18,7 +18,7 @@ export const looseVerbs: readonly (readonly [Verb, RegExp])[] = [
   ['pause', /\b(pause|disable|suspend|stop|turn off)\b.* (checks?|checking|monitor\w*)\b/],
   [
     'mute',
-    /\b(mute|silence|snooze|shush|hush|shut up)\b|\b(stop|quit|disable|turn off|no more|do not)\b.* (alert|notif|nagg|bugg|spamm|pinging|warning|complain|telling)|\b(put|set)\b.* maintenance\b|\bleave .* alone\b/,
+    /\b(mute|silence|snooze|shush|hush|shut up)\b|\b(stop|quit|disable|turn off|no more|do not)\b.* (alert|notif|nagg|bugg|spamm|pinging|warning|complain|telling)|\b(put|set)\b.* maintenance\b/,
   ],
   [
     'noOnboot',

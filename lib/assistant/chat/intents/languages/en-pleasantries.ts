@@ -22,7 +22,7 @@ const PLEASANTRIES: readonly (readonly [RegExp, string])[] = [
     'I cannot remind you, and nothing was changed. An order with an exact time, such as "restart 302 at 23:30", runs by itself.',
   ],
   [
-    /\b(not|never) (touch|mess with)\b|^leave .* (alone|as is|be)\W*$/,
+    /\b(not|never) (touch|mess with)\b|^leave .* (as is|be)\W*$/,
     'Nothing was changed. To make every change of a guest or node need your approval, protect it under Settings, Protection.',
   ],
   [

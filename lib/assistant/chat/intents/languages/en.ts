@@ -242,8 +242,8 @@ export const en: Language = {
         'update the application of X | update the application in X | update the app in X',
       free: 'free up space on X | free up space in X',
       unlock: 'unlock X',
-      mute: 'mute X | silence X | snooze X | mute alerts for X | mute the alerts for X | mute X alerts',
-      unmute: 'unmute X | unsilence X | unmute alerts for X',
+      mute: 'mute X | silence X | snooze X | mute alerts for X | mute the alerts for X | mute X alerts | leave X alone',
+      unmute: 'unmute X | unsilence X | unmute alerts for X | stop leaving X alone',
       pause: 'pause the check X | pause X check | pause the check for X | pause X checks',
       resume: 'resume the check X | resume X check | unpause X check | resume X checks | unpause X',
       snapshot:
