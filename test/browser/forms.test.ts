@@ -28,7 +28,7 @@ for (const javaScriptEnabled of [true, false])
       await page.fill('#new-webhook-password', alice.password)
       await send(page, '#new-webhook .btn.primary')
       await page.locator('#new-webhook-secret:focus').waitFor()
-      assert.ok(await page.evaluate(REASON_IS_SEEN))
+      await holds(page, REASON_IS_SEEN)
       assert.is(await page.inputValue('#new-webhook-secret'), 'no address')
     },
   )

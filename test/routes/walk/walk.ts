@@ -126,7 +126,9 @@ const isOffered = (element: Element, { all }: Shown): boolean => {
   const isOfAdmin = (one: Element) =>
     getAttribute(one, 'data-admin') !== undefined ||
     getAttribute(one, 'action') === '/terminals' ||
-    /^\/terminals|\/console$/.test(getAttribute(one, 'href') ?? '')
+    /^\/terminals|\/console$|^\/settings\/(?!login|appearance)/.test(
+      getAttribute(one, 'href') ?? '',
+    )
   const isIn = (...names: string[]) => line.some((one) => names.some((name) => hasClass(one, name)))
   const isOfPanel =
     isIn('row-acts') ||
