@@ -119,7 +119,7 @@ export type HttpEnv = {
     /** What a form has sent, the error that it got, and what its success says (`http/forms/answers.ts`). */
     typed?: Record<string, unknown>
     refusal?: AppError
-    notice?: string | undefined
+    success?: string | undefined
   }
 }
 export type App = Hono<HttpEnv>

@@ -64,11 +64,11 @@
   }
   // The focus brings only the field into view, and its reason may lie under the bar of a phone.
   document.querySelector('.mistake.refusal')?.scrollIntoView({ block: 'center' })
-  const notice = toasts?.querySelector('.proven')
-  if (notice) {
+  const success = toasts?.querySelector('.proven')
+  if (success) {
     // A live region is silent about the text with which it arrives.
-    document.getElementById('say').textContent = notice.textContent
-    setTimeout(() => notice.remove(), TOAST_MS)
+    document.getElementById('say').textContent = success.textContent
+    setTimeout(() => success.remove(), TOAST_MS)
   }
   // htmx is silent about a request that gets no answer.
   document.addEventListener('htmx:error', ({ detail }) => {

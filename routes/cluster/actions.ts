@@ -310,7 +310,7 @@ const asPage = (
   if (result.error) throw asFailure(result)
   if (asked) return sendHtml(c, row())
   // The page of a job tells that it runs.
-  c.set('notice', result.data?.job ? undefined : result.text)
+  c.set('success', result.data?.job ? undefined : result.text)
   return c.redirect(backTo(c, next), 303)
 }
 

@@ -137,7 +137,7 @@ export type RouteRequest<Body, Query, Param extends string, Json> = {
   done(next: string, answer: Done<Json>): Response
 }
 
-/** `says`: the notice on the next page. Without one, a form that returns to its own page says "Done." */
+/** `says`: the line of success on the next page. Without one, a form that returns to its own page says "Done." */
 export type Done<Json> = {
   json(): Json
   text?(): string
@@ -204,7 +204,7 @@ const requestOf = (c: Context<HttpEnv>, app: AppContext, checked: object) => ({
   send: (forms: Forms<unknown>) => send(c, app, forms),
   done(next: string, { json, text, status = 200, says }: Done<unknown>) {
     varies(c)
-    c.set('notice', says)
+    c.set('success', says)
     const form = formOf(c)
     if (form === 'html') return c.redirect(next, 303)
     return text && form === 'text' ? sendText(c, text(), status) : sendJson(c, json(), status)

@@ -1,4 +1,4 @@
-/** What a page says about the form that was just sent: a notice, or the reasons for a refusal. */
+/** What a page says about the form that was just sent: a line of success, or the reasons for a refusal. */
 import { html } from 'hono/html'
 import type { AppError } from '../../lib/base/errors.ts'
 import { capitalised, withStop } from '../../lib/base/format.ts'
@@ -11,8 +11,8 @@ import type { Html } from '../layout.ts'
 /** The place in each page where its toasts begin. Text cannot imitate it, because its brackets are escaped. */
 export const TOASTS = '<div id="toasts" class="toasts">'
 
-export const addNotice = (page: string, notice: string): string =>
-  page.replace(TOASTS, () => `${TOASTS}${toast({ state: 'proven', first: shown(notice) })}`)
+export const addSuccess = (page: string, success: string): string =>
+  page.replace(TOASTS, () => `${TOASTS}${toast({ state: 'proven', first: shown(success) })}`)
 
 /** Tells that the message only repeats the details, or speaks of a tool and the API. */
 export const isToldByDetails = ({ code }: AppError): boolean =>

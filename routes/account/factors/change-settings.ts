@@ -169,7 +169,7 @@ const showCodes = (
 ) => {
   neverCompress(c)
   if (formOf(c) !== 'html') return sendJson(c, { codes: codes ?? [] })
-  c.set('notice', result && doneMessages[result])
+  c.set('success', result && doneMessages[result])
   if (!codes) return c.redirect(paths.loginSettings(), 303)
   const { name: account } = ownerIn(c, app).account
   return sendPage(c, app, { ...recoveryCodesPage({ account, codes }), status: 201 })

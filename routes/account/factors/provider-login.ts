@@ -58,7 +58,7 @@ const finish = async (c: Ctx, app: AppContext, step: string | undefined) => {
     return continueLogin(c, app, app.auth.loginSteps.proceed(done.who, proof, place))
   }
   record(c, app, 'factor.add', 'done', { factor: provider.name })
-  c.set('notice', doneMessages.provider)
+  c.set('success', doneMessages.provider)
   return c.redirect(paths.loginSettings(), 303)
 }
 

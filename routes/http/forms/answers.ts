@@ -1,12 +1,12 @@
 /**
  * Answers each form of a browser with a redirect, so that a reload repeats nothing. The page that follows gets the
- * outcome: a notice, the form with its input and the reason, or a secret that is shown once.
+ * outcome: a line of success, the form with its input and the reason, or a secret that is shown once.
  */
 import { randomBytes } from 'node:crypto'
 import type { MiddlewareHandler } from 'hono'
 import { seconds } from '../../../lib/base/clock.ts'
 import type { AppError } from '../../../lib/base/errors.ts'
-import { addNotice } from '../../../views/forms/outcome.ts'
+import { addSuccess } from '../../../views/forms/outcome.ts'
 import type { AppContext, HttpEnv } from '../../context.ts'
 import { dropCookie, keepCookie, readCookies } from '../cookies.ts'
 import { findReferrer, isNavigation } from '../request.ts'
@@ -16,7 +16,7 @@ import { type Ctx, sendHtml } from '../respond.ts'
 export type RefusedForm = { action: string; error: AppError; typed: Record<string, unknown> }
 
 /** `failure` is the error page, for a form whose own page is gone. */
-type Outcome = { notice: string } | { refused: RefusedForm; failure: string } | { page: string }
+type Outcome = { success: string } | { refused: RefusedForm; failure: string } | { page: string }
 type Kept = Outcome & { session: string | undefined; at: number }
 
 /** A browser follows its redirect at once, even over a slow line. */
@@ -29,7 +29,7 @@ const isPage = ({ res }: Ctx): boolean =>
 
 const toPath = (address: string): string => address.split(/[?#]/)[0]!
 
-/** A form that leads to another page needs no notice, because that page shows its result. */
+/** A form that leads to another page needs no line of success, because that page shows its result. */
 const findOutcome = async (c: Ctx, origin: string | undefined): Promise<Outcome | undefined> => {
   const [error, action] = [c.get('refusal'), new URL(c.req.url).pathname]
   const [isPost, next] = [c.req.method === 'POST', c.res.headers.get('location')]
@@ -41,14 +41,14 @@ const findOutcome = async (c: Ctx, origin: string | undefined): Promise<Outcome 
   if (origin && c.res.status === 201 && isPage(c)) return { page: await c.res.text() }
   if (c.res.status !== 303) return undefined
   const isBack = isPost && origin && toPath(next!) === toPath(origin)
-  const notice = c.get('notice') ?? (isBack ? 'Done.' : '')
-  return notice ? { notice } : undefined
+  const success = c.get('success') ?? (isBack ? 'Done.' : '')
+  return success ? { success } : undefined
 }
 
 const drawOutcome = async (c: Ctx, outcome: Outcome): Promise<string> => {
   if ('page' in outcome) return outcome.page
   const page = await c.res.text()
-  if ('notice' in outcome) return addNotice(page, outcome.notice)
+  if ('success' in outcome) return addSuccess(page, outcome.success)
   const { refill } = await import('./refill.ts')
   return refill((c.get('refusal') && outcome.failure) || page, c.req.url, outcome.refused)
 }

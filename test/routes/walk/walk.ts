@@ -152,7 +152,7 @@ const crawl = async (visitor: Visitor, faults: Set<string>): Promise<Map<string,
     if (
       visits.get(kind) > most ||
       url.searchParams.has('as') ||
-      route?.types?.includes('text/event-stream')
+      route?.types?.includes('text/html') === false
     )
       continue
     const page = await visitor.open(address)
