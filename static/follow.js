@@ -74,6 +74,24 @@
     }
   }
 
+  /** @param {Element} form */
+  const describeRequest = (form) =>
+    [form, ...form.querySelectorAll('[type="hidden"], button')]
+      .map((one) => ['action', 'formaction', 'value'].map((name) => one.getAttribute(name)))
+      .join()
+
+  /** Returns a function for after the update. A click that was meant for one object must not hit the next in its row. */
+  const guardPointedForms = () => {
+    const forms = [...main.querySelectorAll('form[method="post"]:is(:hover, :focus-within)')]
+    const before = forms.map(describeRequest)
+    return () => {
+      for (const form of forms.filter((one, i) => describeRequest(one) !== before[i])) {
+        form.toggleAttribute('inert', true)
+        setTimeout(() => form.removeAttribute('inert'), 1000)
+      }
+    }
+  }
+
   /** @param {Document} page */
   const draw = async (page) => {
     const newFeed = page.getElementById('feed')
@@ -81,9 +99,11 @@
     const needsStream = newFeed.dataset.pushes.split(' ').some((id) => !pushed.includes(id))
     const text = page.getElementById('main').outerHTML
     const ctx = { sourceElement: main, target: main, swap: 'outerMorph', text, inUse: [] }
+    const pauseChanged = guardPointedForms()
     isDrawing = true
     const swapped = window.htmx.swap(ctx)
     isDrawing = false
+    pauseChanged()
     // These catch up once they are no longer in use.
     ctx.inUse.forEach(forgetDrawn)
     await swapped

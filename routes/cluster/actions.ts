@@ -309,9 +309,10 @@ const asPage = (
   if (result.id !== undefined && isInPlace(c)) return c.redirect(paths.action(result.id), 303)
   if (result.error) throw asFailure(result)
   if (asked) return sendHtml(c, row())
+  const page = backTo(c, next)
   // The page of a job tells that it runs.
-  c.set('success', result.data?.job ? undefined : result.text)
-  return c.redirect(backTo(c, next), 303)
+  if (page !== paths.job(Number(result.data?.job))) c.set('success', result.text)
+  return c.redirect(page, 303)
 }
 
 /**

@@ -8,7 +8,6 @@ const names = {
   wall: 'jv_wall',
   step: 'jv_step',
   service: 'jv_service',
-  outcome: 'jv_outcome',
 } as const
 export type ProofCookie = keyof typeof names
 

@@ -15,7 +15,7 @@ import { diagnosisText } from '../../views/incidents/diagnosis.ts'
 import { patienceFor } from '../cluster/actions.ts'
 import { text, whole } from '../http/fields.ts'
 import { idFrom } from '../http/request.ts'
-import { route } from '../http/route.ts'
+import { ACCEPTED, route } from '../http/route.ts'
 import { isInPlace } from '../jobs/progress.ts'
 
 const common = {
@@ -26,7 +26,7 @@ const common = {
   response: () => z.strictObject({ url: z.string() }),
 } as const
 
-const goTo = (url: string) => [url, { json: () => ({ url }) }] as const
+const goTo = (url: string) => [url, { json: () => ({ url }), says: ACCEPTED }] as const
 
 export const start = route(
   {

@@ -13,7 +13,7 @@ import { incidentDetailJson } from '../../views/incidents/incident.ts'
 import type { AppContext } from '../context.ts'
 import { text } from '../http/fields.ts'
 import { formOf } from '../http/respond.ts'
-import { route } from '../http/route.ts'
+import { ACCEPTED, route } from '../http/route.ts'
 import { isInPlace } from '../jobs/progress.ts'
 import { approvalOf } from './awaited-approval.ts'
 import { change, find, pageOf } from './incidents.ts'
@@ -89,6 +89,9 @@ export const repair = route(
       const isConfirmed = isPlanShown(app, app.safety.approvals.find(approval), caller, shown)
       return c.redirect((isConfirmed ? paths.approvalApprove : paths.approvalOpen)(approval), 307)
     }
-    return done(isInPlace(c) ? paths.job(job.id) : paths.incident(incident.id), { json })
+    return done(isInPlace(c) ? paths.job(job.id) : paths.incident(incident.id), {
+      json,
+      says: ACCEPTED,
+    })
   },
 )

@@ -19,7 +19,7 @@ import { actionDone } from '../cluster/schemas.ts'
 import type { AppContext } from '../context.ts'
 import { callerIn, idFrom } from '../http/request.ts'
 import { type Ctx, sendJson, sendText } from '../http/respond.ts'
-import { pageTypes, route } from '../http/route.ts'
+import { ACCEPTED, pageTypes, route } from '../http/route.ts'
 import { isInPlace, sendJobProgress } from './progress.ts'
 import { readCourse, readStanding } from './repair-of.ts'
 import * as schemas from './schemas.ts'
@@ -125,7 +125,7 @@ const change = (action: 'cancel' | 'retry' | 'skip' | 'follow-up' | 'undo') =>
 
 const changed = (app: AppContext, given: string) => {
   const view = () => viewOf(app, findJob(app, given))
-  const answer = { json: () => jobJson(view()), text: () => jobText(view()) }
+  const answer = { json: () => jobJson(view()), text: () => jobText(view()), says: ACCEPTED }
   return [paths.job(idFrom(given)), answer] as const
 }
 

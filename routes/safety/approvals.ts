@@ -290,6 +290,8 @@ export const confirm = route(
     }
     if (!isPage && result.error) throw asFailure(result)
     return done(landingOf(c, app, id), {
+      // That page tells how the action ends, which may be a failure.
+      says: '',
       json: () => resultJson(result),
       status: statusFor(result),
     })

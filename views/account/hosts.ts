@@ -44,7 +44,7 @@ const entries = (m: HostsPage, kind: Kind, fields: Html): Html => {
   return html`${configured ? html`<p>The configuration lists ${configured}.</p>` : ''}
 ${accepted.map((one) => row(one, describeAccepted(one), 'Remove'))}
 ${seen.map((one) => row(one, describeSeen(one, m), 'Accept'))}
-<form class="fields" method="post" action="${paths.hosts()}"><input type="hidden" name="kind" value="${kind}">
+<form class="fields" id="add-${kind}" method="post" action="${paths.hosts()}"><input type="hidden" name="kind" value="${kind}">
 ${fields}<div class="steps">${button({ text: `Add ${kind}` })}</div></form>`
 }
 

@@ -22,5 +22,5 @@ export const voiceControls = (v: VoiceControls): Html =>
 <p id="voice-status" role="status"></p>
 ${v.hasTranscriptionServer ? '' : html`<p id="voice-privacy">Your browser may send what you say to its vendor.</p>`}
 ${needsHttps('The microphone')}
-<input type="hidden" id="voice-spoken" form="ask" name="input" value="typed">
+<input type="hidden" id="voice-spoken" form="ask" name="input" value="typed" data-refill="sent">
 </div></template>`

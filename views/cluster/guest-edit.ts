@@ -24,7 +24,7 @@ const editForm = ({ vmid, isContainer, disks, values }: GuestEdit): Html => {
       html`<option value="${disk}"${disk === values.disk ? ' selected' : ''}>${disk}, ${bytes(size)}</option>`,
   )
   return html`<form class="stack guest-edit" method="post" action="${paths.guestEdit(vmid)}">
-${['digest', 'opened'].map((name) => html`<input type="hidden" name="${name}" value="${values[name]}">`)}
+<input type="hidden" name="digest" value="${values.digest}" data-refill="fresh"><input type="hidden" name="opened" value="${values.opened}" data-refill="sent">
 ${input('cores', 'Cores', isContainer ? 'Empty: all of the node' : 'Per socket')}
 ${input('memory', 'Memory', 'In MiB, or such as 4G')}
 ${

@@ -276,7 +276,7 @@ export const askForm = ({ action, conversation }: AskForm): Html =>
   html`<form id="ask" class="ask" method="post" action="${action}" x-data="ask" x-on:submit.prevent="send">${
     conversation === undefined
       ? ''
-      : html`<input type="hidden" name="conversation" value="${conversation}">`
+      : html`<input type="hidden" name="conversation" value="${conversation}" data-refill="fresh">`
   }<label class="unseen" for="ask-text">Ask a question, or say what to fix</label><textarea class="input"
   id="ask-text" name="text" rows="1" x-ref="field" x-on:input="keep" x-on:keydown.enter="enter"
   placeholder="Ask a question, or say what to fix" autocomplete="off" required

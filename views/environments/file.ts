@@ -74,7 +74,7 @@ const editor = ({ file, text, mayAct, script }: FilePage): Html =>
     'yaml',
     'File',
     html`<form method="post" action="${paths.environmentFile(file.name)}">
-<input type="hidden" name="version" value="${file.version}">
+<input type="hidden" name="version" value="${file.version}" data-refill="sent">
 <label class="unseen" for="text">The text of ${file.name}.yaml</label>
 <textarea id="text" name="text" rows="28" spellcheck="false" autocomplete="off" autocapitalize="off" wrap="off"
   data-check="${paths.environmentFileAction(file.name, 'check')}"${mayAct ? '' : html` readonly`}>

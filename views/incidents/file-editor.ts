@@ -41,7 +41,9 @@ const editForm = (
   const linkTo = (text: string, line: number): Html =>
     linkButton({ text, href: paths.fileEditor(ref, { path, from: line, service, kept }) })
   const fields = Object.entries({ path, from, service, kept, passage }).map(([name, value]) =>
-    value === undefined ? '' : html`<input type="hidden" name="${name}" value="${value}">`,
+    value === undefined
+      ? ''
+      : html`<input type="hidden" name="${name}" value="${value}"${name === 'passage' ? html` data-refill="sent"` : ''}>`,
   )
   // A browser drops the first line break of a text area.
   return html`<form class="files-form editor" method="post" action="${paths.fileEditor(ref)}">${fields}

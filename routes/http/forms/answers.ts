@@ -1,48 +1,62 @@
 /**
- * Answers each form of a browser with a redirect, so that a reload repeats nothing. The page that follows gets the
+ * Answers each form of a session with a redirect, so that a reload repeats nothing. The page that follows gets the
  * outcome: a line of success, the form with its input and the reason, or a secret that is shown once.
  */
-import { randomBytes } from 'node:crypto'
 import type { MiddlewareHandler } from 'hono'
-import { seconds } from '../../../lib/base/clock.ts'
+import { minutes } from '../../../lib/base/clock.ts'
 import type { AppError } from '../../../lib/base/errors.ts'
 import { addSuccess } from '../../../views/forms/outcome.ts'
 import type { AppContext, HttpEnv } from '../../context.ts'
-import { dropCookie, keepCookie, readCookies } from '../cookies.ts'
 import { findReferrer, isNavigation } from '../request.ts'
 import { type Ctx, sendHtml } from '../respond.ts'
 
-/** `action` is the path to which the form was sent. */
-export type RefusedForm = { action: string; error: AppError; typed: Record<string, unknown> }
+/** `action` is the path to which the form was sent. `typed` is undefined if it was refused before it was read. */
+export type RefusedForm = {
+  action: string
+  error: AppError
+  typed: Map<string, string[]> | undefined
+}
 
 /** `failure` is the error page, for a form whose own page is gone. */
 type Outcome = { success: string } | { refused: RefusedForm; failure: string } | { page: string }
-type Kept = Outcome & { session: string | undefined; at: number }
+
+/** A page that has answered a form at `address` cannot be loaded again, so its own forms return to `origin`. */
+type Detour = { address: string; origin: string }
 
 /** A browser follows its redirect at once, even over a slow line. */
-const WAITS_S = 60
-/** Anybody can send the login form, so the memory for outcomes is limited. */
-const MOST_KEPT = 50
+const WAITS_MS = minutes(1)
+const DETOUR_MS = minutes(60)
+/** The largest form selects this many guests. */
+const MOST_VALUES = 2000
 
 const isPage = ({ res }: Ctx): boolean =>
   res.headers.get('content-type')?.startsWith('text/html') === true
 
-const toPath = (address: string): string => address.split(/[?#]/)[0]!
+/** Files and the person's own password are never filled in again. */
+const pickTexts = (body: Record<string, unknown>): Map<string, string[]> => {
+  const texts = new Map<string, string[]>()
+  const all = Object.entries(body).flatMap(([name, values]) =>
+    [values].flat().map((value) => ({ name, value })),
+  )
+  for (const { name, value } of all.slice(0, MOST_VALUES))
+    if (typeof value === 'string' && name !== 'password')
+      texts.set(name, [...(texts.get(name) ?? []), value])
+  return texts
+}
 
-/** A form that leads to another page needs no line of success, because that page shows its result. */
 const findOutcome = async (c: Ctx, origin: string | undefined): Promise<Outcome | undefined> => {
-  const [error, action] = [c.get('refusal'), new URL(c.req.url).pathname]
-  const [isPost, next] = [c.req.method === 'POST', c.res.headers.get('location')]
-  const isFilter = error?.kind === 'invalid' && origin && toPath(origin) === action
-  if (error && (next || (isPost ? origin : isFilter))) {
-    const typed = isPost ? (c.get('typed') ?? {}) : c.req.queries()
-    return { refused: { action, error, typed }, failure: await c.res.text() }
+  const [error, success, action] = [c.get('refusal'), c.get('success'), new URL(c.req.url).pathname]
+  const [isPost, isRedirect] = [c.req.method === 'POST', c.res.status === 303]
+  const isFilter = error?.kind === 'invalid' && origin?.split('?')[0] === action
+  if (error && (isRedirect || (isPost ? origin : isFilter))) {
+    const body = isPost ? c.get('typed') : c.req.queries()
+    return {
+      refused: { action, error, typed: isRedirect ? undefined : body && pickTexts(body) },
+      failure: await c.res.text(),
+    }
   }
   if (origin && c.res.status === 201 && isPage(c)) return { page: await c.res.text() }
-  if (c.res.status !== 303) return undefined
-  const isBack = isPost && origin && toPath(next!) === toPath(origin)
-  const success = c.get('success') ?? (isBack ? 'Done.' : '')
-  return success ? { success } : undefined
+  return success && isRedirect ? { success } : undefined
 }
 
 const drawOutcome = async (c: Ctx, outcome: Outcome): Promise<string> => {
@@ -53,42 +67,37 @@ const drawOutcome = async (c: Ctx, outcome: Outcome): Promise<string> => {
   return refill((c.get('refusal') && outcome.failure) || page, c.req.url, outcome.refused)
 }
 
-/** It runs outside the guard, whose refusals belong beside their form too. */
+/** It runs outside the guard, whose refusals belong beside their form too. A session has one outcome at most. */
 export const answerForms = ({ clock }: Pick<AppContext, 'clock'>): MiddlewareHandler<HttpEnv> => {
-  const kept = new Map<string, Kept>()
-  const take = (id: string): Kept | undefined => {
-    const found = kept.get(id)
-    kept.delete(id)
-    return found && clock.monotonic() - found.at < seconds(WAITS_S) ? found : undefined
-  }
-  const keep = (c: Ctx, outcome: Outcome): void => {
-    const [id, at] = [randomBytes(16).toString('base64url'), clock.monotonic()]
-    for (const [other, one] of kept)
-      if (kept.size >= MOST_KEPT || at - one.at >= seconds(WAITS_S)) kept.delete(other)
-    kept.set(id, { ...outcome, session: c.get('caller')?.session?.id, at })
-    keepCookie(c, 'outcome', id, WAITS_S)
-  }
-  const deliver = async (c: Ctx): Promise<boolean> => {
-    const ids = readCookies(c, 'outcome')
-    if (ids.length === 0) return false
-    dropCookie(c, 'outcome')
-    // Another site in the domain can plant a cookie, but not for this session.
-    const outcome = ids.map(take).find((one) => one && one.session === c.get('caller')?.session?.id)
-    if (!outcome) return false
-    c.res = await sendHtml(c, await drawOutcome(c, outcome), c.res.status as 200)
-    c.res.headers.set('Cache-Control', 'no-store, no-transform')
-    return true
-  }
+  const outcomes = new Map<string, Outcome & { until: number }>()
+  const detours = new Map<string, Detour & { until: number }>()
   return async (c, next) => {
     await next()
-    if (!isNavigation(c)) return
-    if (c.req.method === 'GET' && isPage(c) && (await deliver(c))) return
-    const origin = findReferrer(c)
+    const [now, session] = [clock.monotonic(), c.get('caller')?.session?.id]
+    for (const all of [outcomes, detours])
+      for (const [id, { until }] of all) if (until < now) all.delete(id)
+    if (!session || !isNavigation(c)) return
+    const due = c.req.method === 'GET' && isPage(c) && outcomes.get(session)
+    if (due) {
+      outcomes.delete(session)
+      c.res = await sendHtml(c, await drawOutcome(c, due), c.res.status as 200)
+      return c.res.headers.set('Cache-Control', 'no-store, no-transform')
+    }
+    const [referrer, detour] = [findReferrer(c), detours.get(session)]
+    const origin = detour && detour.address === referrer ? detour.origin : referrer
     const outcome = await findOutcome(c, origin)
-    if (!outcome) return
+    if (!outcome) {
+      if (origin && c.req.method === 'POST' && isPage(c))
+        detours.set(session, {
+          address: new URL(c.req.url).pathname,
+          origin,
+          until: now + DETOUR_MS,
+        })
+      return
+    }
     if (c.res.status !== 303) c.res = c.redirect(origin!, 303)
     // The redirect hides the status of a refusal from the log of a proxy.
     if ('refused' in outcome) c.header('X-Refusal', outcome.refused.error.kind)
-    keep(c, outcome)
+    outcomes.set(session, { ...outcome, until: now + WAITS_MS })
   }
 }

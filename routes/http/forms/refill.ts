@@ -23,8 +23,8 @@ import {
   setText,
 } from './tree.ts'
 
-/** A text of this length is worth copying, and is no password. */
 const LONG_TEXT = 80
+const MOST_RESCUED = 10
 
 const isOf = (element: Element, ...tags: string[]): boolean => tags.includes(element.tagName)
 const has = (element: Element, name: string): boolean => getAttribute(element, name) !== undefined
@@ -32,11 +32,31 @@ const isHidden = (control: Element): boolean => getAttribute(control, 'type') ==
 const isField = (control: Element): boolean =>
   !isOf(control, 'button') && !isHidden(control) && has(control, 'name')
 
-const listTexts = (value: unknown): string[] =>
-  [value].flat().filter((one) => typeof one === 'string')
-
 const listTyped = (control: Element, { typed }: RefusedForm): string[] =>
-  listTexts(typed[getAttribute(control, 'name') ?? ''])
+  typed?.get(getAttribute(control, 'name') ?? '') ?? []
+
+/** A browser sends each line break as CRLF. */
+const hasOtherValue = (control: Element, refused: RefusedForm): boolean => {
+  const typed = listTyped(control, refused).map((text) => text.replaceAll('\r', ''))
+  return (
+    isHidden(control) && typed.length > 0 && !typed.includes(getAttribute(control, 'value') ?? '')
+  )
+}
+
+/**
+ * A hidden field names the object of its form, unless `data-refill` says which value it takes after a refusal: the one
+ * that was `sent`, such as the version that its writer has seen, or the `fresh` one.
+ */
+const isOfOtherObject = (control: Element, refused: RefusedForm): boolean =>
+  hasOtherValue(control, refused) &&
+  !has(control, 'data-refill') &&
+  getAttribute(control, 'name') !== 'next'
+
+const isSent = (control: Element): boolean => getAttribute(control, 'data-refill') === 'sent'
+
+/** Keys and tokens are long too, but have no blanks. */
+const isWorthCopying = (text: string): boolean =>
+  text.includes('\n') || (text.length >= LONG_TEXT && text.includes(' '))
 
 /** Several forms may share an address. Their hidden fields and the names of the others tell them apart. */
 const findForm = (all: readonly Element[], url: string, refused: RefusedForm): Form | undefined => {
@@ -56,6 +76,7 @@ const findForm = (all: readonly Element[], url: string, refused: RefusedForm): F
         leadsThere(getAttribute(element, 'action') ?? '') ||
         controls.some((one) => leadsThere(getAttribute(one, 'formaction'))),
     )
+    .filter(({ controls }) => !controls.some((one) => isOfOtherObject(one, refused)))
     .sort((a, b) => countMatches(b) - countMatches(a))[0]
 }
 
@@ -68,9 +89,7 @@ const staysEmpty = (control: Element): boolean =>
 /** After somebody else's change, a text stands below the present one. Returns whether that is so. */
 const showPresentText = ({ controls }: Form, refused: RefusedForm): boolean => {
   const area = controls.find((one) => isOf(one, 'textarea') && getText(one) !== '')
-  const isOutdated = (one: Element): boolean =>
-    isHidden(one) &&
-    listTyped(one, refused).some((text) => text.replaceAll('\r', '') !== getAttribute(one, 'value'))
+  const isOutdated = (one: Element): boolean => isSent(one) && hasOtherValue(one, refused)
   if (!area || refused.error.kind !== 'conflict' || !controls.some(isOutdated)) return false
   insertBeside(
     area,
@@ -83,10 +102,9 @@ const showPresentText = ({ controls }: Form, refused: RefusedForm): boolean => {
   return true
 }
 
-/** Hidden fields keep their values too, or a text would be saved over a version that its writer has never seen. */
 const restoreInput = (form: Form, refused: RefusedForm): void => {
   const hasSeen = showPresentText(form, refused)
-  const controls = form.controls.filter((one) => !(hasSeen && isHidden(one)))
+  const controls = form.controls.filter((one) => !isHidden(one) || (isSent(one) && !hasSeen))
   const used = new Map<string | undefined, number>()
   for (const control of controls.filter((one) => !isOf(one, 'button') && !staysEmpty(one))) {
     const [name, values] = [getAttribute(control, 'name'), listTyped(control, refused)]
@@ -166,15 +184,14 @@ export const refill = (page: string, url: string, refused: RefusedForm): string 
   // The wall has no forms, and no place for their reasons.
   if (!findById('toasts')) return page
   const form = findForm(all, url, refused)
-  if (form) restoreInput(form, refused)
-  else
-    for (const text of Object.values(refused.typed).flatMap(listTexts))
-      if (text.length >= LONG_TEXT || text.includes('\n'))
-        insert(
-          (findById('main') ?? findById('toasts'))!,
-          0,
-          readOnlyText('This is what you have typed.', text),
-        )
+  if (form && refused.typed) restoreInput(form, refused)
+  const homeless = form ? [] : [...(refused.typed?.values() ?? [])].flat().filter(isWorthCopying)
+  for (const text of homeless.slice(0, MOST_RESCUED))
+    insert(
+      (findById('main') ?? findById('toasts'))!,
+      0,
+      readOnlyText('This is what you have typed.', text),
+    )
   const isInForm = form && canShowReasons(form)
   // Live updates leave such a form alone, and leaving it asks first.
   if (isInForm) setAttribute(form.element, 'data-refused', true)

@@ -2,6 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { environmentFile, fileCheck } from '../../../routes/environments/schemas.ts'
+import { alice } from '../../support/cast.ts'
 import { openSite, type Site } from '../../support/site.ts'
 import { openVisitor, readField, readOutcome } from '../../support/visitor.ts'
 
@@ -78,10 +79,10 @@ files('a form with mistakes comes back with its text and the lines', async ({ si
   const page = await site.ask('/environments/scratch/file?as=json')
   const { version } = environmentFile().parse(await page.json())
   const text = 'lifetime: soon <b>'
-  const authorization = `Bearer ${site.needs.auth.tokens.create({ name: 'form', scope: 'operate', by: 'the test' }).secret}`
-  const request = (url, init) =>
-    site.app.request(url, { ...init, headers: { ...init.headers, authorization } })
-  const visitor = openVisitor(request, 'http://localhost', 'a=b')
+  const { auth } = site.needs
+  const { id: accountId } = await auth.accounts.create(alice)
+  const { secret } = auth.sessions.open({ accountId, address: '', browser: '' })
+  const visitor = openVisitor(site.app.request, 'http://localhost', `jv_session=${secret}`)
   const path = '/environments/scratch/file'
   const refused = await visitor.submit(path, path, { text, version })
   assert.equal(readField(refused, 'text'), [text])

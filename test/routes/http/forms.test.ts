@@ -79,21 +79,53 @@ test('a secret is shown once, and a reload makes no second one', async ({ jarvis
   assert.is(jarvis.auth.invitations.list().length, 1)
 })
 
-test('the cookie of an outcome gives another session nothing', async ({ jarvis }) => {
+test('another session does not get the secret, and a stranger gets nothing kept', async ({
+  jarvis,
+}) => {
   const headers = { 'upgrade-insecure-requests': '1', referer: 'http://localhost/settings/users' }
   const made = await jarvis.post('/settings/tokens', {
     as: 'alice',
     form: { name: 'other' },
     headers,
   })
-  const outcome = made.headers.getSetCookie()[0]!.split(';')[0]
-  const { secret } = jarvis.auth.sessions.open({ accountId: 1, address: '', browser: '' })
-  const page = await jarvis.get('/settings/users', null, 'text/html', {
-    ...headers,
-    cookie: `jv_session=${secret}; ${outcome}`,
-  })
-  assert.equal([made.status, page.status], [303, 200])
-  assert.not.match(await page.text(), 'it is shown only once')
+  assert.is(made.status, 303)
+  assert.not.match((await jarvis.visit().open('/settings/users')).html, 'it is shown only once')
+  assert.is(
+    (
+      await jarvis.post('/look', {
+        as: null,
+        form: { a: 'b' },
+        headers: { ...headers, accept: 'text/html', origin: 'http://localhost' },
+      })
+    ).status,
+    422,
+  )
+})
+
+test('the refusal of an object that is gone leaves the form of its neighbour as it is', async ({
+  jarvis,
+}) => {
+  jarvis.auth.hosts.accept({ kind: 'name', value: 'nas.lan', tellsVisitors: false })
+  const page = await jarvis
+    .visit()
+    .post('/settings/https', '/settings/names/remove', { kind: 'name', value: 'gone.lan' })
+  assert.match(readOutcome(page), 'is not among the accepted ones')
+  assert.match(page.html, 'name="value" value="nas.lan"')
+})
+
+test('a form on the answer to another form returns to the first page, and a key is never shown as text', async ({
+  jarvis,
+}) => {
+  const { page, visitor } = await openFile(jarvis, 'checked')
+  const path = page.url.pathname
+  const checked = await visitor.submit(path, `${path}/check`, { text: 'cores: many' })
+  const refused = await visitor.send(
+    checked,
+    listPresses(checked).find(({ action }) => action.pathname === path)!,
+  )
+  assert.equal([refused.url.pathname, read(refused, 'text')], [path, ['cores: many']])
+  const key = 'k'.repeat(108)
+  assert.not.match((await visitor.post('/help', '/settings/models', { key })).html, key)
 })
 
 test('a filter that cannot be read keeps its text', async ({ jarvis }) => {
@@ -114,7 +146,7 @@ const openFile = async (jarvis: TestJarvis, name: string) => {
       listPresses(page).find(({ action }) => action.pathname === path)!,
       text ? { text } : {},
     )
-  return { page: await visitor.open(path), save }
+  return { page: await visitor.open(path), save, visitor }
 }
 
 test('after a conflict, the other version is shown before a second Save replaces it', async ({

@@ -140,7 +140,7 @@ voice('a spoken draft that comes back with an error is still spoken', async ({ j
   for (const input of ['spoken', 'typed']) {
     const form = { text: 'Shut down 303.', input, conversation: 'none' }
     const { html } = await jarvis.visit().post('/chat', '/chat', form)
-    assert.match(html, new RegExp(`Shut down 303.*name="input" value="${input}"`, 's'))
+    assert.match(html, new RegExp(`Shut down 303.*name="input"[^>]* value="${input}"`, 's'))
   }
 })
 

@@ -102,6 +102,7 @@ const judge = (before: Shown, after: Shown, press: Press, typed: Fields): string
   if (listReasons(after).length > 0) return judgeRefusal(after, press, typed)
   const isSilent =
     press.method === 'POST' &&
+    !after.all.some((one) => hasClass(one, 'outcome')) &&
     !after.isPosted &&
     after.url.href === before.url.href &&
     !readOutcome(after) &&
