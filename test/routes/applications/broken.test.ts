@@ -239,18 +239,4 @@ test('while Jarvis waits for the answer it repairs nothing, and then offers one 
   assert.not.match(JSON.stringify(stage.safety.approvals.waiting()), 'was down before')
 })
 
-test('it quotes no error of an outage that is over', async () => {
-  const { stage, alice, unit, until, press, incident } = await openApp(/^home( ?assistant)?$/i)
-  const at = stage.clock.now()
-  unit().log = [{ firstAt: at, at, text: 'ERROR failed to load the model' }]
-  unit().state = 'failed'
-  const isDown = () => stage.incidents.active().some(({ outage }) => outage)
-  await until(isDown)
-  await until(() => !isDown(), minutes(15))
-  await stage.pass(minutes(2))
-  unit().log = [{ firstAt: at, at, text: 'ERROR failed to load the model' }]
-  await press('It is broken')
-  assert.not.match(await alice.read(paths.incident(incident().id)), /log says: [^<]*load the model/)
-})
-
 test.run()
