@@ -226,8 +226,18 @@ const poolSpace = (pool: string, node: Node, world: World): string =>
     .map(({ used, avail }) => `${used}\t${avail}\n`)
     .join('')
 
+/** The load that the guests of a node do not cause goes to one compressor, and a little to Proxmox. */
+const busyProcesses: Answer = (node, world) => {
+  const cores = world.guests
+    .filter((guest) => guest.node === node.name && isRunning(guest))
+    .reduce((sum, guest) => sum + guest.load.cpu * guest.cores, 0)
+  const ticks = Math.round(Math.max(0, node.load.cpu - cores / node.cpus - 0.03) * 1000)
+  return `total 1000\nprocess ${ticks} 1 zstd\nprocess 30 1 pvestatd\n`
+}
+
 const answers: [part: string, answer: Answer][] = [
   ['# jarvis boot-checks', bootChecks],
+  ['# jarvis busy-processes', busyProcesses],
   ['# jarvis loose-ports', loosePorts],
   ['# jarvis job-errors', jobErrors],
   ['systemctl list-units --state=failed', failedUnits],

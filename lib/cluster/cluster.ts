@@ -26,6 +26,7 @@ import type { ProxmoxSource } from './poll/proxmox-source.ts'
 import { createRates } from './poll/rates.ts'
 import { emptyReadings, failed, type KnownNode } from './poll/readings.ts'
 import { createSleepWatch } from './poll/sleeping-storages.ts'
+import { busyProcessProbe } from './probes/busy-processes.ts'
 import { checkupProbe } from './probes/checkup/probe.ts'
 import { clockOffsets } from './probes/clocks.ts'
 import type { OwnProbe, SshAccess } from './probes/command.ts'
@@ -45,6 +46,7 @@ import { emptySnapshot, readSnapshot } from './state/build.ts'
 import { createListingStore } from './state/disabled-storages.ts'
 import { findGuest } from './state/find-guest.ts'
 import { createLastKnownWriter, expectDown, loadLastKnown } from './state/last-known.ts'
+import { isBusy } from './state/load.ts'
 import type { ClusterSnapshot, GuestState, NodeState } from './state/types.ts'
 
 export type PollSettings = {
@@ -251,6 +253,7 @@ export const createCluster = (options: ClusterOptions): Cluster => {
       ...(options.ssh
         ? [
             containerProbe({ ssh: options.ssh, hosts: options.containerHosts ?? [], store }),
+            busyProcessProbe({ ssh: options.ssh, store, nodes: nodesWhere(isBusy) }),
             spareKeyProbe({ ssh: options.ssh, store, nodes: online }),
             checkupProbe({
               ...shared,

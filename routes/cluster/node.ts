@@ -5,6 +5,7 @@ import { keyOf } from '../../lib/base/keys.ts'
 import { splitKey } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { clusterOf, onlySite } from '../../lib/cluster/sites/rows.ts'
+import { explainLoad } from '../../lib/cluster/state/load.ts'
 import type { NodeState } from '../../lib/cluster/state/types.ts'
 import { listTiles } from '../../views/applications/tiles.ts'
 import { type NodePage, nodePage } from '../../views/cluster/node.ts'
@@ -77,6 +78,7 @@ export const showNode = route(
       }),
       ...asked,
       usage,
+      load: node.reach === 'online' ? explainLoad(node, snapshot, app.cluster.probes) : undefined,
       protectedObject: protectedObjectOf(app, { kind: 'node', id: node.name }),
       problems: problemsOf(c, app, subject),
       changes: withDifferences(

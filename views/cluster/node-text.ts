@@ -13,6 +13,7 @@ import { guestJson } from '../panels/guests.ts'
 import { incidentJson } from '../panels/incidents.ts'
 import { nodeJson } from '../panels/nodes.ts'
 import { storageJson } from '../panels/storage.ts'
+import { loadBlocks, loadJson } from '../usage/load.ts'
 import { usageBlocks, usageJson } from '../usage/machine.ts'
 import { feedLines } from './event-list.ts'
 import { curveLines, pastJson } from './graphs.ts'
@@ -45,6 +46,7 @@ export const nodeText = (m: NodePage): string =>
       curveLines(past, nodeCurves(m), m),
     ),
     block('Machine', m.status, (s) => pairLines([...machinePairs(s), ...warmthPairs(m.node)])),
+    ...loadBlocks(m.load),
     ...usageBlocks(m.usage),
     block('Guests', { value: m.guests }, (list) =>
       none(
@@ -89,7 +91,7 @@ export const nodePageJson = (m: NodePage) => ({
   at: m.at === undefined ? null : iso(m.at),
   protected: guardedJson(m.protectedObject),
   history: pastJson(m.past),
-  usage: usageJson(m.usage),
+  usage: { ...usageJson(m.usage), cpu: loadJson(m.load) },
   status: gotJson(m.status, (s) => ({ ...s, swap: s.swap ?? null })),
   services: gotJson(m.services, (list) =>
     list.map((s) => ({

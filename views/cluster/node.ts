@@ -8,6 +8,7 @@ import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { PhysicalDisk } from '../../lib/cluster/proxmox/nodes.ts'
 import type { NodeService, NodeStatus } from '../../lib/cluster/proxmox/types.ts'
+import type { Load } from '../../lib/cluster/state/load.ts'
 import type { GuestState, NodeState, StorageState } from '../../lib/cluster/state/types.ts'
 import type { Thresholds } from '../../lib/incidents/thresholds.ts'
 import { appsPanel } from '../applications/of-machine.ts'
@@ -24,6 +25,7 @@ import { type ObjectProblems, problemsPanel, worstSign } from '../incidents/obje
 import type { Html } from '../layout.ts'
 import type { ProblemSigns } from '../panels/problem-signs.ts'
 import type { EventLine } from '../panels/types.ts'
+import { loadPanel } from '../usage/load.ts'
 import { diskPanel, type MachineUsage, memoryPanel, proxmoxFact } from '../usage/machine.ts'
 import { marksOf } from './event-list.ts'
 import { type Curve, curvePanel, graphAssets, networkCurve, type Past } from './graphs.ts'
@@ -47,6 +49,8 @@ export type NodePage = {
   storages: StorageState[]
   past: Past
   usage?: MachineUsage | undefined
+  /** Only while it is online. */
+  load?: Load | undefined
   status: Got<NodeStatus>
   services: Got<NodeService[]>
   disks: Got<PhysicalDisk[]>
@@ -109,7 +113,7 @@ export const nodePage = (m: NodePage): PageBody => {
       )}`,
     })}
 <div class="columns three">
-<div>${cpu}${load}${heat}${eventsPanel(m)}</div>
+<div>${cpu}${loadPanel(m.load, m.at, m.now)}${load}${heat}${eventsPanel(m)}</div>
 <div>${memory}${network}${appsPanel(m.apps)}${guestsPanel(m)}${m.changes?.changes.length ? changesPanel(m.changes, m) : ''}</div>
 <div>${problemsPanel(m.problems, m)}${keptNotesPanel(m.problems.notes, m)}${m.actions ? nodeActionsPanel(m, m.actions) : ''}${memoryPanel(m.usage, m.now)}${machinePanel(m)}${storagesPanel(m)}${diskPanel(m.usage, m.now)}${servicesPanel(m)}${disksPanel(m)}</div>
 </div>`,

@@ -44,10 +44,14 @@ const MOST_MOUNTS = 12
 /** The parts and their total are measured at different times. */
 const TOLERANCE = 1.1
 
-const sizeList = (parts: readonly Omit<MemoryPart, 'kind'>[], whole: number): Html =>
+export const sizeList = (
+  parts: readonly Omit<MemoryPart, 'kind'>[],
+  whole: number,
+  format: (size: number) => string = bytes,
+): Html =>
   html`<ul class="plain use-sizes">${parts.map(
     ({ name, size, href }) =>
-      html`<li>${href ? html`<a href="${href}">${shown(name)}</a>` : html`<span>${shown(name)}</span>`}${meter({ value: size / whole })}<b>${bytes(size)}</b></li>`,
+      html`<li>${href ? html`<a href="${href}">${shown(name)}</a>` : html`<span>${shown(name)}</span>`}${meter({ value: size / whole })}<b>${format(size)}</b></li>`,
   )}</ul>`
 
 const listProcesses = ({ processes }: Memory): { name: string; size: number }[] =>
@@ -63,7 +67,7 @@ const explainExcess = ({ use, parts }: Memory): string[] =>
       ]
     : []
 
-const notes = (sentences: readonly string[]): Html[] =>
+export const notes = (sentences: readonly string[]): Html[] =>
   sentences.map((one) => html`<p class="note">${one}</p>`)
 
 export const memoryPanel = (usage: MachineUsage | undefined, now: number): Html | '' => {

@@ -6,6 +6,7 @@
 import { hours, minutes, seconds } from '../../base/clock.ts'
 import { BOOT_CHECKS_MS, buildBootChecks } from '../boot/checks.ts'
 import type { ClusterHealth, NodeHealth } from '../proxmox/health.ts'
+import type { BusyProgram } from './busy-processes.ts'
 import type { Checkup } from './checkup/parse.ts'
 import type { OwnProbe, ProbeCommand } from './command.ts'
 import { failedUnits } from './commands/failed-units.ts'
@@ -75,7 +76,11 @@ type Answers<T> = {
 type Outputs<T> = { [K in keyof T]: T[K] extends ProbeCommand<infer V> ? V : never }
 
 export type NodeFacts = Answers<NodeHealth> &
-  Outputs<typeof commandTopics> & { checkup: Checkup; lacksSpareKey: boolean }
+  Outputs<typeof commandTopics> & {
+    checkup: Checkup
+    lacksSpareKey: boolean
+    busyProcesses: BusyProgram[]
+  }
 export type ClusterFacts = Answers<ClusterHealth> & {
   hostContainers: HostContainers
 }

@@ -11,7 +11,7 @@ import { useOf } from './nodes.ts'
 import type { ClusterSnapshot, GuestState, NodeState } from './types.ts'
 
 /** Below this IO delay, the disk rate of a guest would only make its state change with each poll. */
-const NOTABLE_IO_WAIT = 0.05
+export const NOTABLE_IO_WAIT = 0.05
 
 /** Every guest of the last successful poll, sorted by vmid. */
 export const guestStates = (

@@ -8,6 +8,7 @@ import { historyLookups } from './history.ts'
 import { impactLookups } from './impact.ts'
 import { incidentLookups } from './incidents.ts'
 import { insideLookups } from './inside.ts'
+import { loadLookups } from './load.ts'
 import { nodeLookups } from './nodes.ts'
 import { recordLookups } from './records.ts'
 import { safetyLookups } from './safety.ts'
@@ -18,6 +19,7 @@ import { updateLookups } from './updates.ts'
 export const lookupsOf = (app: BeforeChat): Lookup[] =>
   [
     nodeLookups,
+    loadLookups,
     guestLookups,
     storageLookups,
     spaceLookups,

@@ -4,6 +4,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { systemClock } from '../../../lib/base/clock.ts'
 import { LEFT_OUT } from '../../../lib/base/mask/repeated.ts'
+import { busyProcesses } from '../../../lib/cluster/probes/busy-processes.ts'
 import { END } from '../../../lib/cluster/probes/command.ts'
 import { hostContainers } from '../../../lib/cluster/probes/containers.ts'
 import { sensorProbe } from '../../../lib/cluster/probes/parse-sensors.ts'
@@ -18,6 +19,14 @@ const commandTopics = Object.fromEntries(
 )
 const commands = {
   ...commandTopics,
+  busyProcesses: {
+    command: {
+      parse: (output: string) =>
+        busyProcesses
+          .parse(output)
+          .map(({ name, count, share }) => [name, count, share.toFixed(2)]),
+    },
+  },
   hostContainers: {
     command: {
       parse: (output: string) =>
@@ -124,6 +133,15 @@ const cases: Record<keyof typeof commands, Record<string, unknown>> = {
       late: [],
       isInstalling: false,
     },
+  },
+  busyProcesses: {
+    'awk/busy-processes': [
+      ['node', 6, '0.51'],
+      ['tsc', 1, '0.23'],
+      ['hog___x', 1, '0.11'],
+      ['npm_exec_tsc', 1, '0.01'],
+      ['kdamond.0', 1, '0.01'],
+    ],
   },
   acceptsPasswords: { 'sshd/passwords': true, 'sshd/keys-only': false },
   hostContainers: {

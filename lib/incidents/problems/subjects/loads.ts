@@ -1,10 +1,11 @@
 /** Nodes that have too much to do: memory, swap, processor, disks, log. */
 import { bytes, count, percent } from '../../../base/format.ts'
+import { explainLoad } from '../../../cluster/state/load.ts'
 import { shareOf } from '../../diagnosis/scene.ts'
 import { onNode, type Repair } from '../../repairs/repair.ts'
 import { advice, FACT, failure, LOAD, subject } from '../define.ts'
 import { judgeNodes, nodeFactRule } from '../fact-rules.ts'
-import type { ManualFor, Reasoned } from '../manual.ts'
+import type { ManualFor, ProblemTarget, Reasoned } from '../manual.ts'
 import { nodeKey, seesLoad, seesNode, usage } from '../scene.ts'
 import type { ProblemRule } from '../types.ts'
 
@@ -76,7 +77,6 @@ const ioWait: ProblemRule<'ioWait'> = {
         : {
             says: 'has high IO delay',
             evidence: [{ label: 'IO delay', value: percent(node.ioWait) }],
-            nextStep: 'See which guest writes so much, or whether a disk is failing.',
           },
     ),
   sees: seesRates,
@@ -133,14 +133,21 @@ const relieveMemory: Reasoned = () => ({
   tab: 'node/summary',
 })
 
-const relieveCpu: Reasoned = () => ({
-  why: YOUR_CHOICE,
+const whyByHand = ({ node: name, snapshot }: ProblemTarget, part: 'cpu' | 'disks'): string => {
+  const node = snapshot.nodes.find((one) => one.name === name)
+  return node && explainLoad(node, snapshot)[part].culprit
+    ? YOUR_CHOICE
+    : 'Whether to wait for this work or to end it is your choice.'
+}
+
+const relieveCpu: Reasoned = (target) => ({
+  why: whyByHand(target, 'cpu'),
   commands: [['See what uses the CPU', 'top -bc -n 1 -w120 | head -n 20']],
   tab: 'node/summary',
 })
 
-const relieveDisks: Reasoned = () => ({
-  why: YOUR_CHOICE,
+const relieveDisks: Reasoned = (target) => ({
+  why: whyByHand(target, 'disks'),
   commands: [
     ['Look for a backup or a migration', 'pvenode task list --source active'],
     ['Compare what the guests have written', 'pvesh get /cluster/resources --type vm'],
