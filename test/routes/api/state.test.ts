@@ -85,7 +85,7 @@ api('events can be filtered by kind, prefix, severity, subject and time', async 
 api('a query with several mistakes gets all of them reported', async ({ site }) => {
   const all = await mistakes(
     site,
-    '?since=yesterday&before=-1&kind=nod.lost&limit=0&colour=red&severity=loud&subject=',
+    '?since=soon&before=-1&kind=nod.lost&limit=0&colour=red&severity=loud&subject=',
   )
   assert.equal(Object.keys(all).sort(), ['before', 'kind', 'limit', 'severity', 'since', 'subject'])
   assert.match(all.kind ?? '', 'the nearest is node.lost')

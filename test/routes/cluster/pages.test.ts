@@ -198,7 +198,7 @@ pages('invalid paths and queries cause no request to the cluster', async ({ jarv
     ['/tasks?outcome=splendid', 422],
     ['/events?kind=nonsense', 422],
     ['/events?before=0', 422],
-    ['/events?since=yesterday', 422],
+    ['/events?since=soon', 422],
     ['/events?severity=loud', 422],
   ] as const) {
     const { r, text } = await read(jarvis, path)

@@ -120,7 +120,7 @@ audit(
     const older = /href="(\/audit\?[^"]*before=\d+)"/.exec(text)?.[1]?.replaceAll('&amp;', '&')
     assert.match((await read(site, older!)).text, 'id="audit-2"')
     assert.match(text, 'href="/audit.csv?who=alice&amp;limit=2"')
-    const wrong = await read(site, '/audit.json?since=yesterday&text=x&colour=red&limit=0')
+    const wrong = await read(site, '/audit.json?since=soon&text=x&colour=red&limit=0')
     assert.is(wrong.r.status, 422)
     assert.equal(Object.keys(JSON.parse(wrong.text).error.details).sort(), [
       'limit',
