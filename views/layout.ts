@@ -161,7 +161,7 @@ ${onward ? html`<noscript><meta http-equiv="refresh" content="${`${onward.second
 <link rel="manifest" href="${paths.asset('app.webmanifest')}" crossorigin="use-credentials">
 <link rel="stylesheet" href="${around.css}">
 <link rel="stylesheet" href="${paths.asset('landscape.css')}" media="(min-width: 41.5em) and (max-width: 63.99em) and (max-height: 30em)">
-${assets.filter(isSheet).map(sheetTag)}</head>
+${around.isViewer || around.isOperator ? sheetTag(paths.asset('roles.css')) : ''}${assets.filter(isSheet).map(sheetTag)}</head>
 <body${around.isWall ? html` data-wall` : ''}${around.isViewer ? html` data-viewer` : ''}${around.isOperator ? html` data-operator` : ''}>
 ${sprite()}<a class="skip" href="#main">Skip to content</a>
 ${OLD_BROWSER}${isLogin ? '' : topBar(around)}

@@ -37,6 +37,8 @@ export const parseMoment = (typed: string, { now, timeZone }: Present): number |
     if (Number.isNaN(at)) return undefined
     return exact[1] ? at : fromLocal(at, timeZone)
   }
+  // A bare number may be an hour, a count of days or seconds since 1970.
+  if (/^[\d.]+$/.test(text) && parseDay(text, 0) === undefined) return undefined
   const local = toLocal(now, timeZone)
   const today = local - (local % days(1))
   const [word = '', ...rest] = text.split(/[\s,]+/)

@@ -116,7 +116,7 @@ const asksFirst = ({ button, controls }: Press) =>
     (one) => getAttribute(one, 'popover') !== undefined || one.tagName === 'details',
   ) || controls.some(isOwnPassword)
 
-/** The live panels are drawn once for all roles, and the end of static/hud/panel.css hides these parts. */
+/** The live panels are drawn once for all roles, and static/roles.css hides these parts. */
 const isOffered = (element: Element, { all }: Shown): boolean => {
   const body = all.find(({ tagName }) => tagName === 'body')!
   const [isViewer, isOperator] = ['data-viewer', 'data-operator'].map(

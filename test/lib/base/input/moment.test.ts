@@ -21,7 +21,15 @@ test('a time without a zone is the one that the pages show', () => {
 })
 
 test('what is no moment, or could be two, is refused', () => {
-  for (const typed of ['', 'soon', '31.02.2027', '04/01/2027', '2026-13-01', 'yesterday noonish'])
+  for (const typed of [
+    '',
+    '5',
+    'soon',
+    '31.02.2027',
+    '04/01/2027',
+    '2026-13-01',
+    'yesterday noonish',
+  ])
     assert.is(parseMoment(typed, present), undefined, typed)
 })
 

@@ -44,6 +44,7 @@ const openShop = async () => {
     },
     surveyOf: () => ({ services: [service] }),
     enqueue: (_, next) => (work = next()),
+    listDifferences: async () => [],
   }
   const proof = createDataProof(options)
   const pass = (ms) => (now += ms)
