@@ -52,14 +52,14 @@ const wasPutBack = (change: TimeSpan | Change, jobs: readonly Job[]): boolean =>
   const undone = jobs
     .flatMap(parts)
     .flatMap(({ kind, part }) => (kind === 'undo' ? (part as { job: number }).job : []))
-  return jobs
+  const groups = jobs
     .filter(
       ({ id, state, code }) => (state === 'done' || code === 'unsure') && !undone.includes(id),
     )
     .filter(({ endedAt = 0 }) => change.latest <= endedAt)
     .flatMap(parts)
     .flatMap(({ kind, part }) => (kind === 'baseline' ? (part as BaselinePart).groups : []))
-    .some((group) => change.items.some((item) => isMendedBy(item, group)))
+  return change.items.every((item) => groups.some((group) => isMendedBy(item, group)))
 }
 
 /** An edit of a service that worked is the owner's change, although Jarvis has written it. */

@@ -13,6 +13,8 @@ const LISTS_CONTAINERS_S = 8
 const MOST_GROUPS = 200
 const MOST_PACKAGES = 30
 const MOST_MOUNTS = 3
+/** Each round rules out one level of folders that only seem to have moved. */
+const MOST_ROUNDS = 30
 
 const PATHS = String.raw`BEGIN { FS = OFS = "\t" }
 function above(path) { sub(/\/[^\/]*$/, "", path); return path }
@@ -177,15 +179,15 @@ const LIST_OCCUPIED = `list_occupied() {
   awk -F "$tab" '$1 == "moved" && !seen[$2]++ { print $2 }' groups | head -n ${MOST_GROUPS} | while IFS= read -r path; do
     set -- ! -newermt "@$taken"
     [ "$(stat -c %W "$path")" -ge "$taken" ] || set --
-    [ -z "$(find "$path" ! -type d "$@" -print | head -n 1)" ] || echo "$path"
+    [ -z "$(find "$path" ! -type d "$@" -print | head -n 1)" ] || printf '%s\\n' "$path"
   done
 }`
 
 /** An occupied folder has not moved, but has lost single files. */
 const FIND_GROUPS = `find_groups() {
   group() { awk -v taken="$taken" '${GROUP}' skipped occupied births fresh lost >groups; }
-  : >occupied
-  while group && list_occupied >found; do [ -s found ] || return 0; cat found >>occupied; done
+  : >occupied; rounds=0
+  while [ $((rounds += 1)) -le ${MOST_ROUNDS} ] && group && list_occupied >found; do [ -s found ] || return 0; cat found >>occupied; done
   return 1
 }`
 

@@ -2,6 +2,7 @@
 import { basename, dirname } from 'node:path'
 import { minutes, seconds } from '../../../base/clock.ts'
 import { isBelow } from '../../../base/sanitize.ts'
+import { isOfAccess } from '../access-words.ts'
 import { BURST, findRemoval, hasLostMost, isGone, listLasting } from './compare.ts'
 import type { DataFile, DataListing, DataRecord, LostPlace, MissingData } from './types.ts'
 
@@ -75,7 +76,7 @@ export const listAbandoned = (
 
 /**
  * A small folder may hold what matters most, such as keys. One for scratch files is made anew at each start, so it has
- * no file from before the recorded run.
+ * no file from before the recorded run. Nor have the keys of a service in its first run.
  */
 const listRemadeStores = (
   paths: readonly string[],
@@ -84,7 +85,8 @@ const listRemadeStores = (
   present: DataListing,
 ): string[] => {
   const startedAt = now - (at - loadedAt) / 1000 - START_VARIES_S
-  const old = paths.filter((path) => files[path]!.bornAt > 0 && files[path]!.bornAt < startedAt)
+  const isOld = ({ bornAt }: DataFile): boolean => bornAt > 0 && bornAt < startedAt
+  const old = paths.filter((path) => isOld(files[path]!) || isOfAccess(path.slice(place.length)))
   return [...new Set(old.flatMap((path) => findRemade(path, place, now, present) ?? []))]
 }
 
@@ -129,7 +131,9 @@ const hasReturned = (
     const is = present.files[path]
     if (is?.identity === was.identity || isCopyOf(was, is)) return true
     if (!is || isGone(files, present)(path)) return false
-    return isFormerFolder || (is.writtenAt >= was.writtenAt && is.writtenAt < replacedAt)
+    return (
+      isFormerFolder || (is.writtenAt >= was.writtenAt && is.writtenAt < Math.floor(replacedAt))
+    )
   })
 }
 

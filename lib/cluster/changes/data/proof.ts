@@ -99,13 +99,11 @@ export const createDataProof = ({
     service: ServiceState,
     missing: MissingData,
   ): Promise<MissingData['moves']> => {
-    const places = listLostPlaces(missing).map(({ place }) => place)
+    const lost = listLostPlaces(missing).flatMap(({ files }) => Object.keys(files))
     const differences = await listDifferences(machine, service).catch(() => undefined)
     if (!differences) return missing.moves
     return differences.flatMap(({ path, movedTo, lacking }) =>
-      movedTo && lacking === 0 && places.some((one) => isBelow(path, one) || isBelow(one, path))
-        ? { path, movedTo }
-        : [],
+      movedTo && lacking === 0 && lost.some((one) => isBelow(one, path)) ? { path, movedTo } : [],
     )
   }
 

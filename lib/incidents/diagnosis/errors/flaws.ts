@@ -92,7 +92,6 @@ const meanings = {
       /syntax ?error|pars(?:e|ing) ?error|(?:error|failed|unable|cannot|could not).{0,20}\b(?:pars|(?:load|read)\w* (?:the )?(?:config|setting))|(?:unknown|unrecogni[sz]ed|invalid|bad) (?:\w+ )?(?:variable|option|directive|keyword|flag|parameter|setting|config|entry|command)|config(?:uration)?(?: file)? error|option \S+ is required|yaml: line|PHP Fatal error|\. Refusing\.$| in \/etc\/\S+:\d+|\.(?:conf|cfg|ya?ml|toml|ini):\d+|line \d+ of \/etc/i,
     says: ['It reports an error in {subject}.', 'It reports an error in its configuration.'],
     advice: 'It will not work until the error is corrected.',
-    isOwn: true,
     backup: 'second',
   },
   // The service has ended with a new error of no known kind. Its line says all that is known.

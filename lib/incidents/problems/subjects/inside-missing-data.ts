@@ -35,7 +35,7 @@ const listLacking: Judge = (_, machine, { changes }) =>
       evidence: [pageLine('Service', service), ...folders.map((one) => pageLine('Folder', one))],
       nextStep:
         moved.length > 0
-          ? 'If that move was meant, dismiss this incident.'
+          ? 'If that move was meant and the application has all its data, dismiss this incident.'
           : 'Look at the application. If data is missing, bring it back before your backups are replaced. Dismiss this incident once all is well.',
       moves,
       button:

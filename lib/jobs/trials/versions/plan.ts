@@ -83,10 +83,17 @@ export const listUnits = (
     (ofUnit.length === 0 && name === service?.name ? libraries : ofUnit).some(isChanged),
   )
   const meant = own.length > 0 || service ? own : all.filter((one) => one.libraries.some(isChanged))
-  return all
-    .filter((one) => meant.includes(one) || one.runs?.some(isChanged))
-    .map(({ kind, name }) => ({ kind, name, how: 'restart' }))
+  return meant.map(({ kind, name }) => ({ kind, name, how: 'restart' }))
 }
+
+/** These units of the owner meet the former program at their next start, so their data is compared too. */
+export const listRunning = (
+  { site, guest }: TrialRequest,
+  packages: readonly Package[],
+): string[] =>
+  (site.changes.surveyOf(machineKey(guest.ref))?.services ?? [])
+    .filter(({ runs = [] }) => packages.some(({ name, to }) => to && runs.includes(name)))
+    .map(({ name }) => name)
 
 const nameAction = (updates: readonly Package[]): string => {
   const { name, from, to } = updates.find((one) => one.to) ?? updates[0]!
@@ -115,7 +122,7 @@ const listWarnings = (apt?: FormerPackages, images?: FormerImages): string[] => 
 /** Parked data and the files that are reverted come back in the same job. */
 const describeGoingBack = (
   { changes, service }: TrialRequest,
-  starts: readonly ServiceStart[],
+  services: readonly string[],
   program: FormerProgram | undefined,
 ): DataRollback => {
   const first = changes.find(({ kind }) => kind !== 'files')!
@@ -123,7 +130,7 @@ const describeGoingBack = (
   return {
     earliest: first.earliest,
     latest: first.latest,
-    services: [...new Set(starts.map(({ name }) => name))],
+    services: [...new Set(services)],
     failing: service ? [service.name] : [],
     own: program?.own ?? [],
     returning: [
@@ -156,7 +163,11 @@ export const planVersions = async (
     ...(program?.units ?? []).map((name): ServiceStart => ({ kind: 'unit', name, how: 'restart' })),
     ...containers.map((name): ServiceStart => ({ kind: 'container', name, how: 'none' })),
   ]
-  const going = describeGoingBack(request, starts, program)
+  const going = describeGoingBack(
+    request,
+    [...starts.map(({ name }) => name), ...listRunning(request, packages)],
+    program,
+  )
   const { loss, unrecorded } = await inspectData(request.site, request.guest.ref, going)
   if (loss) throw refuseLoss(loss)
   const { losses, ...way } = await request.planReturn(images?.data ?? [])

@@ -2,6 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { hours, minutes, seconds } from '../../../../lib/base/clock.ts'
+import { findLosses } from '../../../../lib/cluster/changes/data/missing.ts'
 import { createDataProof } from '../../../../lib/cluster/changes/data/proof.ts'
 import { recordData } from '../../../../lib/cluster/changes/data/recorder.ts'
 import { machineKey, nodeMachine } from '../../../../lib/cluster/machine.ts'
@@ -120,6 +121,26 @@ test('such a folder hides no loss in another, and the bare mount point of a disk
   shop.empty(PHOTOS)
   const unmount = () => Object.assign(shop.disk, { [INBOX]: shop.folder(INBOX, 1) })
   assert.equal(await shop.fail(unmount), [INBOX])
+})
+
+test('keys that were made anew are a loss, also if their service was still in its first run', () => {
+  const file = (bytes, at) => ({
+    identity: `1.${at}`,
+    bytes,
+    bornAt: at,
+    writtenAt: at,
+    changedAt: at,
+  })
+  const listLost = (folder, name) => {
+    const files = (at) => ({ '/srv/state': file(9000, 1), [`${folder}/${name}`]: file(300, at) })
+    const record = { now: 500, at: 500_000, loadedAt: 0, places: ['/srv'], files: files(1) }
+    const present = { now: 700, files: files(600), folders: {}, births: { [folder]: 600 } }
+    return [...findLosses(record, present, []).keys()]
+  }
+  assert.equal(
+    [listLost('/srv/pki', 'root.key'), listLost('/srv/work', 'part')],
+    [['/srv/pki'], []],
+  )
 })
 
 test('the return of one folder leaves the loss of another', async () => {

@@ -1,6 +1,6 @@
 /** Which units go back with a package, and so have their data compared first. */
 import * as assert from 'uvu/assert'
-import { listUnits } from '../../../../lib/jobs/trials/versions/plan.ts'
+import { listRunning, listUnits } from '../../../../lib/jobs/trials/versions/plan.ts'
 import { test } from '../../../support/uvu.ts'
 
 const services = [
@@ -23,7 +23,7 @@ test('a failing unit of the owner goes back with the package of its program', ()
   assert.equal(list('libssl3', 'nginx.service'), [])
 })
 
-test('so does each other unit that runs that program', () => {
+test('another unit that runs that program has its data compared, and is not restarted', () => {
   services.push({
     kind: 'unit',
     name: 'till.service',
@@ -31,7 +31,12 @@ test('so does each other unit that runs that program', () => {
     libraries: ['shop'],
     runs: ['shop'],
   })
-  assert.equal(list('shop', 'shop.service'), ['shop.service', 'till.service'])
+  assert.equal(list('shop', 'shop.service'), ['shop.service'])
+  const request = {
+    site: { changes: { surveyOf: () => ({ services }) } },
+    guest: { ref: { kind: 'lxc', vmid: 101 } },
+  }
+  assert.equal(listRunning(request, [{ name: 'shop', from: '2', to: '1' }]), ['till.service'])
 })
 
 test.run()
