@@ -1,9 +1,8 @@
 /** Tells the changes that a job of Jarvis has made from those that somebody made by hand. */
 import { minutes, seconds } from '../../base/clock.ts'
 import type { Job } from '../../base/job.ts'
-import { isBelow } from '../../base/sanitize.ts'
-import type { Change, FileChange, TimeSpan, VainRevert } from '../../cluster/changes/types.ts'
-import type { BaselinePart } from './baseline/kind.ts'
+import type { Change, TimeSpan, VainRevert } from '../../cluster/changes/types.ts'
+import { wasPutBack } from './baseline/mended.ts'
 import { CHANGE, RETURN, type TrialInput } from './types.ts'
 
 export type TrialOrigin = { is: 'edit' | 'revert' | 'undo'; job: number }
@@ -37,29 +36,6 @@ export const findOrigin = (change: Change, jobs: readonly Job[]): TrialOrigin | 
     return { is: kind === 'edits' || kind === 'script' ? 'edit' : 'revert', job: job.id }
   }
   return undefined
-}
-
-/** The record has no former state of such an item, by which it could see that the baseline has put it right. */
-const isMendedBy = ({ path, how }: FileChange, group: BaselinePart['groups'][number]): boolean => {
-  if (group.movedTo) return isBelow(path, group.movedTo)
-  return group.how !== 'closed' && path === group.path && (how === 'unproved' || how === 'added')
-}
-
-/** Tells whether a job has put the files of this change back from the baseline, and was not undone. */
-const wasPutBack = (change: TimeSpan | Change, jobs: readonly Job[]): boolean => {
-  if (!('kind' in change) || change.kind !== 'files') return false
-  const parts = (job: Job) => (job.input as TrialInput).parts
-  const undone = jobs
-    .flatMap(parts)
-    .flatMap(({ kind, part }) => (kind === 'undo' ? (part as { job: number }).job : []))
-  const groups = jobs
-    .filter(
-      ({ id, state, code }) => (state === 'done' || code === 'unsure') && !undone.includes(id),
-    )
-    .filter(({ endedAt = 0 }) => change.latest <= endedAt)
-    .flatMap(parts)
-    .flatMap(({ kind, part }) => (kind === 'baseline' ? (part as BaselinePart).groups : []))
-  return change.items.every((item) => groups.some((group) => isMendedBy(item, group)))
 }
 
 /** An edit of a service that worked is the owner's change, although Jarvis has written it. */
