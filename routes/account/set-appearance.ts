@@ -28,6 +28,7 @@ export const chooseLook = route(
   ({ c, body: { mode, density, next } }) => {
     if (mode !== undefined) keepChoice(c, LOOK_COOKIE, mode, modes)
     if (density !== undefined) keepChoice(c, DENSITY_COOKIE, density, densities)
+    c.set('success', 'The appearance is saved.')
     return c.redirect(backTo(c, next), 303)
   },
 )
