@@ -19,7 +19,7 @@ import { guests } from '../../views/panels/guests.ts'
 import type { AppContext } from '../context.ts'
 import { maybe, next, onlyNext } from '../http/fields.ts'
 import { nodeIn } from '../http/find-or-404.ts'
-import { backTo, callerIn, idFrom } from '../http/request.ts'
+import { backTo, callerIn, idFrom, leadsBack } from '../http/request.ts'
 import {
   type Ctx,
   formOf,
@@ -310,8 +310,7 @@ const asPage = (
   if (result.error) throw asFailure(result)
   if (asked) return sendHtml(c, row())
   const page = backTo(c, next)
-  // The page of a job tells that it runs.
-  if (page !== paths.job(Number(result.data?.job))) c.set('success', result.text)
+  if (leadsBack(c, page)) c.set('success', result.text)
   return c.redirect(page, 303)
 }
 

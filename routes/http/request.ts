@@ -47,6 +47,10 @@ export const findReferrer = (c: Ctx): string | undefined => {
   return host === c.get('client').host ? safeNext(pathname + search) : undefined
 }
 
+/** A form that leads to another page needs no line of success, because that page shows its result. */
+export const leadsBack = (c: Ctx, next: string): boolean =>
+  findReferrer(c)?.split('?')[0] === next.split(/[?#]/)[0]
+
 /** The page that sent a form: by its field `next`, else by the Referer; pages of this site only. */
 export const backTo = (c: Ctx, next: string | undefined): string =>
   (next === undefined ? findReferrer(c) : safeNext(next)) ?? paths.hud()

@@ -10,7 +10,7 @@ import type { App, AppContext, HttpEnv } from '../context.ts'
 import { canRetry, retryAfter } from './form-errors.ts'
 import { atSite, chosenSite } from './one-site.ts'
 import { type Forms, send } from './page-formats.ts'
-import { callerIn, findReferrer } from './request.ts'
+import { callerIn, leadsBack } from './request.ts'
 import { type Ctx, formOf, type JsonOf, sendJson, sendText, varies } from './respond.ts'
 import { checkBody, checkQuery, type FormFields, readBody, textsOf } from './validate.ts'
 
@@ -207,9 +207,7 @@ const requestOf = (c: Context<HttpEnv>, app: AppContext, checked: object) => ({
   send: (forms: Forms<unknown>) => send(c, app, forms),
   done(next: string, { json, text, status = 200, says }: Done<unknown>) {
     varies(c)
-    // A form that leads to another page needs no line of success, because that page shows its result.
-    const isBack = findReferrer(c)?.split('?')[0] === next.split(/[?#]/)[0]
-    c.set('success', says ?? (isBack ? 'Done.' : undefined))
+    c.set('success', says ?? (leadsBack(c, next) ? 'Done.' : undefined))
     const form = formOf(c)
     if (form === 'html') return c.redirect(next, 303)
     return text && form === 'text' ? sendText(c, text(), status) : sendJson(c, json(), status)

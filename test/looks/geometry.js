@@ -34,7 +34,8 @@ window.geometry = (() => {
     const style = getComputedStyle(element)
     const frame = { ...frameOf(element.parentElement, known) }
     if (style.position === 'fixed') frame.clip = EVERYWHERE
-    if (isLayer(style)) frame.layer = element
+    // The stack of toasts is fixed, but each toast has the ground.
+    if (isLayer(style) || element.matches('.toast')) frame.layer = element
     if (style.overflow !== 'visible' && style.display !== 'inline')
       frame.clip = intersect(frame.clip, element.getBoundingClientRect())
     known.set(element, frame)

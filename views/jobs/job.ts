@@ -110,7 +110,7 @@ const aboutPanel = (m: JobPage): Html => {
   return panel({
     ...own,
     state: 'fresh',
-    body: html`${pairs(rows)}${object ? html`<p><a href="${object}">View ${parseKey(job.target).kind.replace('-', ' ')}</a></p>` : ''}`,
+    body: html`${pairs(rows)}${object ? html`<div class="steps">${linkButton({ text: `View ${parseKey(job.target).kind.replace('-', ' ')}`, href: object })}</div>` : ''}`,
   })
 }
 
