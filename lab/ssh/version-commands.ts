@@ -27,11 +27,20 @@ const report: GuestScript = (_, guest) => {
 }
 
 const compare: GuestScript = (_, { data }, __, { now }) => {
-  if (!data?.differences) return lines('end')
-  const rows = Object.entries(data.differences).map(
-    ([path, { at }]) => `differs\t${Math.floor(at / 1000)}\tchanged\t${path}\t1\t0\t0\t\t\t\t\t\t0`,
-  )
+  const { differences, movedData: moved } = data ?? {}
+  if (!differences && !moved) return lines('end')
+  const toRow = (at: number, how: string, path: string, to = ''): string =>
+    `differs\t${Math.floor(at / 1000)}\t${how}\t${path}\t1\t0\t0\t\t\t${to}\t\t\t0`
+  const rows = Object.entries(differences ?? {}).map(([path, { at }]) => toRow(at, 'changed', path))
+  if (moved) rows.push(toRow(moved.at, 'moved', moved.path, moved.to))
   return lines(`now ${Math.floor(now() / 1000)}`, ...rows, 'compared', 'end')
+}
+
+const moveBack: GuestScript = ([, way], guest) => {
+  const moved = guest.data?.movedData
+  if (moved && way === 'back')
+    guest.data = { ...guest.data, dataListing: moved.listing, movedData: undefined }
+  return lines('end')
 }
 
 export const versionScripts: Record<string, GuestScript> = {
@@ -39,6 +48,8 @@ export const versionScripts: Record<string, GuestScript> = {
   'versions-report': report,
   'baseline-take': () => lines('end'),
   'baseline-compare': compare,
+  'baseline-keep': compare,
+  'baseline-move': moveBack,
   'baseline-readers': ([, ...programs], { data }) =>
     lines(
       ...Object.entries(data?.differences ?? {})

@@ -132,6 +132,8 @@ export type GuestData = {
   dataListing?: string[]
   /** The files that differ from its baseline, with the time of their change (ms) and a program that reads them. */
   differences?: Record<string, { at: number; readBy?: string }>
+  /** A folder of data that was moved, with the `dataListing` that its return brings. */
+  movedData?: { path: string; to: string; at: number; listing: string[] } | undefined
   /** Its configuration by path, with the time of the last write (ms). Jarvis surveys only a guest that has files. */
   files?: Record<string, { text: string; at: number }>
   /** Its main service needs a folder in /tmp. */

@@ -251,6 +251,35 @@ const lostFolder = all(
   },
   pause(minutes(3)),
 )
+const movedData: Cause = async (stage) => {
+  const { world, sites } = stage
+  const [guest, path] = [world.guest(303), '/var/lib/homeassistant']
+  const list = (inode: number): string[] => {
+    const at = Math.floor(world.now() / 1000)
+    const entries = [
+      `entry 41ed ${inode} 4096 ${at} ${at} ${at} ${path}`,
+      `entry 81a4 ${inode + 1} 900000 ${at} ${at} ${at} ${path}/home.db`,
+    ]
+    return [`now ${at + 1}`, `place ${path}`, ...entries]
+  }
+  const { versions } = sites.home.changes
+  const { inspectionOf } = versions
+  versions.inspectionOf = (key) =>
+    key === 'guest/303' ? { baseline: { exists: true } } : inspectionOf(key)
+  const listing = list(1)
+  guest.data = { ...guest.data, dataListing: listing }
+  await all(checkedPage(303, 8123), pause(minutes(65)))(stage)
+  const [unit] = insideOf(guest).units
+  unit.state = 'failed'
+  await stage.pass(minutes(4))
+  guest.data = {
+    ...guest.data,
+    dataListing: list(7),
+    movedData: { path, to: '/srv/old', at: world.now(), listing },
+  }
+  restartUnit(unit, world.now())
+  await stage.pass(minutes(3))
+}
 const afterBoot = (change: Partial<LabUnit>): Cause =>
   all(
     inGuest((guest) => Object.assign(insideOf(guest).units[0], change)),
@@ -510,6 +539,9 @@ const groups: Record<string, Case[]> = {
     runs('guest.file-rejected', badValue, 'revert-rejected-file', ['change_revert']),
     runs('check.down', lostFolder, 'remake-lost-folder', ['change_revert']),
     runs('guest.folder-not-kept', pause(minutes(6)), 'create-folder-at-boot', ['guest_file_edit']),
+  ],
+  'data that was moved': [
+    runs('guest.data-missing', movedData, 'move-data-back', ['change_revert']),
   ],
   'services after a boot': [
     runs('check.down', all(checked(303, 8123), afterBoot({})), 'restart-checked-service', [
@@ -859,6 +891,7 @@ for (const [name, cases] of Object.entries(groups))
         name.startsWith('a changed node') ||
         name === 'Home Assistant OS' ||
         name === 'the ladder' ||
+        name === 'data that was moved' ||
         name === 'services after a change by hand',
       // A stalled backup shows only in two readings of this probe.
       probes:
