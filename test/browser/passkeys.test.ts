@@ -105,6 +105,7 @@ passkeys('a passkey logs in alone, or after the password', async (t) => {
   await page.waitForSelector('text=No passkey was used')
   await openSettingsAfterSecondStep(page, url)
   await page.click('button[aria-label="Remove the passkey laptop"]')
+  await page.click('.confirm:popover-open .danger')
   await page.waitForSelector('text=No passkeys.')
   await logOut(page, url)
   assert.is(await page.isVisible('text=Use a passkey'), false)

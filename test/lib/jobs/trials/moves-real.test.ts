@@ -88,7 +88,7 @@ const prepareJob = async (service, ...differences: string[]) => {
     return { fault: saved[CHANGE].fault, left }
   }
 }
-const UNDONE = { text: 'Jarvis has undone its change.', isAsBefore: true }
+const UNDONE = { text: 'Jarvis has undone its change.', isAsBefore: true, isRolledBack: true }
 
 test.before.each(() => {
   root = openBaselineRoot()
@@ -135,6 +135,8 @@ test('a recorded change and a difference go back in one job and are undone, unle
   assert.equal(modes, ['700 700\n', '755 755\n', '700 700\n'])
   const edit = { ...item, path: '/srv/app/db/base/app.conf', how: 'edited', before: undefined }
   const edits = [{ ...changes[0], items: [edit] }]
+  assert.is(await listRule(baselineKind.plan({ ...request, changes: edits })), 'none')
+  sh('chmod 600 /srv/app/db/base/*')
   assert.is(await listRule(baselineKind.plan({ ...request, changes: edits })), 'kind')
   sh('mv /srv/app /srv/app.old')
   assert.is(await listRule(baselineKind.plan({ ...request, differences: ['/srv/app'] })), 'kind')
