@@ -48,11 +48,9 @@ review('STOP and level 1 refuse each change, and the audit log says why', async 
   assert.equal(await statuses(), [409, 409, 409, 409])
   await jarvis.post('/stop', { as: 'alice', form: {} })
   assert.equal(await statuses(), [503, 503, 503, 503])
-  const page = await jarvis
-    .visit()
-    .submit('/environments/kept/file', '/environments/kept/file', {
-      text: `# an hour of work\n${PLAIN}`,
-    })
+  const page = await jarvis.visit().submit('/environments/kept/file', '/environments/kept/file', {
+    text: `# an hour of work\n${PLAIN}`,
+  })
   await jarvis.post('/stop/release', { as: 'alice', form: {} })
   assert.match(readOutcome(page), 'STOP')
   assert.match(readField(page, 'text')[0], '# an hour of work')
