@@ -1,10 +1,12 @@
 /** What a person says about an incident: that it is dealt with or meant, or that an application is broken or works. */
+
 import type { Clock } from '../base/clock.ts'
 import type { Db } from '../base/db/db.ts'
 import type { Bus } from '../base/event-bus.ts'
 import type { Events } from '../base/events/types.ts'
 import { parseKey } from '../base/keys.ts'
 import { type SiteId, splitKey } from '../base/sites.ts'
+import { findMachine } from '../cluster/state/machines.ts'
 import type { BrokenReport } from './broken-reports.ts'
 import type { Problem } from './problems/problems.ts'
 import type { Recorder } from './recorder.ts'
@@ -19,6 +21,8 @@ export type OwnerAnswers = {
   dismiss(id: number, by: string): boolean
   /** A person says that the guest of the incident is meant to be off. Returns false for others. */
   acceptOff(id: number, by: string): boolean
+  /** Tells whether somebody is known to have shut down a guest, or the node that a machine is on. */
+  isTurnedOff(machine: string): boolean
   /** A person says that its object was removed on purpose. Returns false while Jarvis still sees that. */
   acceptRemoval(id: number, by: string, said?: string): boolean
   /**
@@ -118,6 +122,15 @@ export const createOwnerAnswers = (options: Options): OwnerAnswers => {
         watch.tracked.delete(`${down} ${object}`)
       checkSite(watch)
       return true
+    },
+    isTurnedOff(object) {
+      const watch = watchOf(object)
+      const snapshot = watch?.snapshot()
+      const machine = snapshot && findMachine(snapshot, splitKey(object).key)
+      if (!watch || !machine) return false
+      if (snapshot.nodes.some(({ name, planned }) => name === machine.node && planned)) return true
+      const end = machine.kind === 'node' ? undefined : watch.ends.all().get(machine.vmid)
+      return machine.condition === 'stopped' && (end?.by !== undefined || end?.sign === 'inside')
     },
     acceptRemoval,
     reportBroken(site, { stillBrokenAfter, ...report }) {

@@ -3,13 +3,13 @@
 import * as z from 'zod'
 import { timeOfDay } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { judged } from '../../views/checks/state.ts'
 import {
   statusFrame,
   statusPageJson,
   statusPageOf,
   statusPageText,
 } from '../../views/checks/status-page.ts'
+import { listTitledChecks } from '../../views/checks/titles.ts'
 import { shown } from '../../views/components/safe-text.ts'
 import { extraOf } from '../cluster/panel-data.ts'
 import { formIn } from '../http/page-formats.ts'
@@ -41,7 +41,7 @@ export const showStatusPage = route(
     const { clock, cluster, config, version } = app
     const now = clock.now()
     const texts = app.checks.statusTexts()
-    const checks = judged(cluster.snapshot(), extraOf(app, false))
+    const checks = listTitledChecks(cluster.snapshot(), extraOf(app, false))
     const page = statusPageOf({ checks, historyOf: app.checks.historyByDay, texts, now })
     varies(c)
     const form = formIn(c)

@@ -126,7 +126,7 @@ export const extraOf = (
     environments: () => rowsOf(app),
     claude: () => claudeOf(app),
     applications: lazy(app.applications.list),
-    downChecks: selectDown(app.checks.list()),
+    downChecks: selectDown(app.checks.list(), app.incidents.isTurnedOff),
     checks: lazy(() =>
       app.checks.list().map((one) => ({ ...one, day: app.checks.day(one.check.name) })),
     ),

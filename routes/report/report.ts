@@ -41,7 +41,7 @@ export const reportNow = (app: ReportContext): DailyReport => {
   return reportOf({
     snapshot: cluster.snapshot(),
     problems: incidents.problems(),
-    downChecks: selectDown(app.checks.list()),
+    downChecks: selectDown(app.checks.list(), app.incidents.isTurnedOff),
     ended: incidents.ended({ endedSince: since, limit: 100 }),
     changes: events
       .query({ since, kinds: CHANGES, limit: 1000 })

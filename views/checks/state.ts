@@ -29,6 +29,7 @@ export const signs: Record<Status, StateSign> = {
   up: 'well',
 }
 const ORDER = Object.keys(signs)
+const PLANNED_WORDS = { reboot: 'node is restarting', shutdown: 'node is shut down' }
 
 export const typeWords: Record<Check['type'], string> = {
   http: 'HTTP',
@@ -69,17 +70,21 @@ export const judged = ({ guests, nodes }: ClusterSnapshot, extra: PanelData): Ju
   const checks = extra.checks?.() ?? []
   if (checks.length === 0) return []
   const byRef = new Map(guests.map((guest) => [guestRef(guest), guest]))
-  const alarmed = new Set(extra.problems?.flatMap((p) => (p.severity === 'crit' ? p.object : [])))
+  const byName = new Map(nodes.map((node) => [node.name, node]))
+  // A guest that is left alone has no problem, but it still has its incident.
+  const troubles = [...(extra.problems ?? []), ...(extra.incidents?.open ?? [])]
+  const alarmed = new Set(troubles.flatMap((one) => (one.severity === 'crit' ? one.object : [])))
   return checks
     .map((state): JudgedCheck => {
       const guest = byRef.get(state.check.guest ?? '')
       if (state.isPaused) return { ...state, guest, is: 'paused' }
       if (state.isInMaintenance) return { ...state, guest, is: 'maintenance' }
-      const isIntended =
-        guest &&
-        (guest.condition === 'stopped' || guest.lock) &&
-        !alarmed.has(keyOf('guest', guestRef(guest)))
+      const { planned } = byName.get(guest?.node ?? state.check.node ?? '') ?? {}
+      const hasFailed = guest && alarmed.has(keyOf('guest', guestRef(guest)))
       const overruled = guest && overruledBy(guest, state)
+      if (planned && !hasFailed && (overruled || state.status !== 'up' || state.isRetrying))
+        return { ...state, guest, is: 'maintenance', reason: PLANNED_WORDS[planned] }
+      const isIntended = guest && (guest.condition === 'stopped' || guest.lock) && !hasFailed
       const status = overruled?.status ?? state.status
       const is = status === 'down' && isIntended ? 'maintenance' : status
       if (overruled) return { ...state, guest, is, since: guest.since, reason: overruled.reason }
@@ -97,7 +102,7 @@ export const judged = ({ guests, nodes }: ClusterSnapshot, extra: PanelData): Ju
 export const statusText = ({ is, last, guest, reason, isInMaintenance }: JudgedCheck): string => {
   if (is === 'maintenance' && isInMaintenance) return 'in maintenance'
   if (is === 'maintenance')
-    return guest?.lock ? `guest is locked (${shown(guest.lock)})` : 'guest is stopped'
+    return reason ?? (guest?.lock ? `guest is locked (${shown(guest.lock)})` : 'guest is stopped')
   if (is === 'up' || is === 'flapping' || is === 'paused') return is
   if (reason) return `${is}: ${reason}`
   return last ? `${is}: ${shown(last.text)}` : is

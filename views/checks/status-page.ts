@@ -7,7 +7,8 @@ import { shown, shownLines } from '../components/safe-text.ts'
 import { type Band, letterOf, type WallMoment } from '../components/wall-screen.ts'
 import type { Html } from '../layout.ts'
 import { checkSigns } from '../panels/wall.ts'
-import type { JudgedCheck, Status } from './state.ts'
+import type { Status } from './state.ts'
+import type { TitledCheck } from './titles.ts'
 import { lettersOf, spansOf, uptimeOf, uptimeText } from './uptime.ts'
 
 /** `days`: one letter of `lettersOf` for each day. `uptime`: from 0 to 1, over these days. */
@@ -27,7 +28,7 @@ export type StatusPage = {
 const SHOWN_DAYS = 90
 
 export type StatusFacts = {
-  checks: readonly JudgedCheck[]
+  checks: readonly TitledCheck[]
   historyOf(name: string): readonly CheckHour[]
   texts: StatusTexts
   now: number
@@ -36,10 +37,10 @@ export type StatusFacts = {
 export const statusPageOf = ({ checks, historyOf, texts, now }: StatusFacts): StatusPage => {
   const services = checks
     .filter(({ isListed }) => isListed)
-    .map(({ check, is }) => {
+    .map(({ check, is, title }) => {
       const spans = spansOf(historyOf(check.name), now, days(1), SHOWN_DAYS)
       const uptime = uptimeOf(spans.flat())
-      return { name: shown(check.name), status: is, days: lettersOf(spans), uptime }
+      return { name: shown(title), status: is, days: lettersOf(spans), uptime }
     })
   const [band, headline] = headOf(services)
   return { headline, band, services, texts }

@@ -9,7 +9,7 @@ import { cut, width } from '../../lib/base/output/columns.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import type { ClusterSnapshot, GuestState, StorageState } from '../../lib/cluster/state/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
-import { judged } from '../checks/state.ts'
+import { listTitledChecks } from '../checks/titles.ts'
 import { type HeadlineTone, partsOf, sentenceOf, stepWords } from '../cluster/headline.ts'
 import { moment, part } from '../components/labels.ts'
 import { shown } from '../components/safe-text.ts'
@@ -154,13 +154,13 @@ const fitted = ([first = '', ...others]: string[]): { line: string; leftOut: num
 
 /** The services of environments come and go. Those of another site are shown only while they are down. */
 const servicesOf = (snapshot: ClusterSnapshot, extra: PanelData): WallName[] =>
-  judged(snapshot, extra)
+  listTitledChecks(snapshot, extra)
     .filter(({ check }) => check.origin !== 'environment')
     .filter(
       ({ check, guest, is }) =>
         guest || !check.guest || is === 'down' || snapshot.guests.length === 0,
     )
-    .map(({ check, is }) => ({ text: cut(shown(check.name), NAME_COLUMNS), sign: checkSigns[is] }))
+    .map(({ title, is }) => ({ text: cut(shown(title), NAME_COLUMNS), sign: checkSigns[is] }))
 
 /** Protected guests, such as DNS and the gateway, first; disposable environments last; no templates. */
 const byImportance = (all: readonly GuestState[], extra: PanelData): GuestState[] => {

@@ -3,8 +3,9 @@
 import * as z from 'zod'
 import { minutes, seconds, sleep, stopwatch } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
-import { duration } from '../../base/format.ts'
+import { duration, someOf } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
+import { harmless } from '../../base/sanitize.ts'
 import type { WriteOutcome } from '../../cluster/proxmox/types.ts'
 import { type Boot, readBoot } from '../../jobs/updates/node-boot.ts'
 import { whyCephObjects } from '../../jobs/updates/node-ceph.ts'
@@ -56,6 +57,13 @@ const kernelInput = (): z.ZodOptional<z.ZodString> =>
     .optional()
     .meta({ description: 'For this boot only.' })
 
+const describeApplications = ({ applications, site }: ToolContext, node: string): string[] => {
+  const names = (applications?.listOn(site, keyOf('node', node)) ?? [])
+    .filter(({ state }) => state !== 'stopped' && state !== 'removed')
+    .map(({ name }) => harmless(name))
+  return names.length > 0 ? [`the node itself runs ${someOf(names, 10)}`] : []
+}
+
 const nodePowerTool = ({ command, byHand, undo, ...tool }: NodePowerTool) =>
   defineActionTool({
     ...tool,
@@ -105,7 +113,7 @@ const nodePowerTool = ({ command, byHand, undo, ...tool }: NodePowerTool) =>
           calls: [...(next?.calls ?? []), `POST /nodes/${node}/status command=${command}`],
           expected: command === 'reboot' ? `${node} ${back}.` : `${node} is offline.`,
           undo,
-          goes: [guests, ...own].join('; '),
+          goes: [guests, ...describeApplications(context, node), ...own].join('; '),
           stays: 'The disks of its guests',
           checked: [describeMargin(votes), ...(boot?.facts ?? [])],
           warnings,
