@@ -5,6 +5,7 @@ import type { Check } from '../checks/types.ts'
 import type { Inside } from '../inside/types.ts'
 import { namesContainer, namesMachine } from '../inside/upstreams.ts'
 import type { VirtualHost } from '../inside/virtual-hosts.ts'
+import { isJoined } from './choices.ts'
 import type { Application } from './types.ts'
 
 /** `isLocal`: its proxy runs on the machine of the application. */
@@ -95,9 +96,19 @@ const findPort = (application: Application, around: AddressContext): string | un
   return address && port ? toUrl(address, port) : undefined
 }
 
-/** Prefers the owner's entry, then a site of his proxy, then the address of a check, and then an open port. */
-export const findAddress = (application: Application, around: AddressContext): string | undefined =>
-  application.address ??
-  findSite(application, around) ??
-  findChecked(around) ??
-  findPort(application, around)
+const findPage = (application: Application, around: AddressContext): string | undefined =>
+  findSite(application, around) ?? findChecked(around) ?? findPort(application, around)
+
+/** Prefers the owner's entry, then a site of his proxy, then the address of a check, and then an open port. What he has joined comes last. */
+export const findAddress = (
+  application: Application,
+  around: AddressContext,
+): string | undefined => {
+  const services = application.services.filter((one) => !isJoined(application, one))
+  const checks = around.checks.filter(({ name }) => !isJoined(application, { kind: 'check', name }))
+  return (
+    application.address ??
+    findPage({ ...application, services }, { ...around, checks }) ??
+    (application.joined && findPage(application, around))
+  )
+}

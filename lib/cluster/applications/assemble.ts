@@ -3,19 +3,24 @@ import { isKeyOf, parseKey } from '../../base/keys.ts'
 import { refIn, type SiteId } from '../../base/sites.ts'
 import { isWebServer, splitCheckName, squeeze } from '../checks/names.ts'
 import type { CheckState } from '../checks/types.ts'
-import { type ApplicationChoices, markCheck, markMember } from './choices.ts'
+import { type ApplicationChoices, keyOfPart, markCheck, markMember } from './choices.ts'
 import { groupMembers, isUsingGroup, type ServiceGroup } from './group.ts'
 import { assignIds, type KnownId } from './ids.ts'
 import { identifyMember } from './members.ts'
 import { nameGroups } from './name.ts'
 import { isRemoved, listDeletedContainers } from './removed.ts'
 import type { MachineRecord } from './store.ts'
-import type { Application } from './types.ts'
+import type { Application, JoinedApplication } from './types.ts'
 
 /** `key` has no site, and is undefined for the checks of outside addresses. */
 export type NamedMachine = { site: SiteId; key: string | undefined; name: string }
 
-type Draft = { name: string; group: ServiceGroup; checks: CheckState[] }
+type Draft = {
+  name: string
+  group: ServiceGroup
+  checks: CheckState[]
+  joined?: JoinedApplication[]
+}
 
 /** A ping asks a machine, a push check hears from a job, and an environment has its own page. */
 export const isOfApplication = ({ check, isOfEarlierGuest }: CheckState): boolean =>
@@ -68,14 +73,28 @@ const splitGroups = (groups: readonly ServiceGroup[], apart: readonly string[]):
     return [rest, ...split.map((one) => [one])].filter(({ length }) => length > 0)
   })
 
-const holds = ({ group, checks }: Draft, mark: string): boolean =>
-  group.some(({ member }) => markMember(member) === mark) ||
-  checks.some(({ check }) => markCheck(check.name) === mark)
+const listParts = ({ group, checks }: Draft): { key: string; mark: string }[] => [
+  ...group.map(({ member }) => ({ key: keyOfPart(member), mark: markMember(member) })),
+  ...checks.map(({ check: { name } }) => ({
+    key: keyOfPart({ kind: 'check', name }),
+    mark: markCheck(name),
+  })),
+]
 
-const joinDrafts = (drafts: Draft[], joins: ApplicationChoices['joins'] = []): void => {
+const findPart = (draft: Draft, mark: string): string | undefined =>
+  listParts(draft).find((one) => one.mark === mark)?.key
+
+const joinDrafts = (
+  drafts: Draft[],
+  titles: ReadonlyMap<Draft, string>,
+  joins: ApplicationChoices['joins'] = [],
+): void => {
   for (const { part, into } of joins) {
-    const [added, main] = [part, into].map((mark) => drafts.find((one) => holds(one, mark)))
+    const [added, main] = [part, into].map((mark) => drafts.find((one) => findPart(one, mark)))
     if (!added || !main || added === main) continue
+    const parts = listParts(added).map(({ key }) => key)
+    const joined = { name: titles.get(added)!, part: findPart(added, part)!, parts }
+    main.joined = [...(main.joined ?? []), joined]
     main.group = [...main.group, ...added.group]
     main.checks.push(...added.checks)
     drafts.splice(drafts.indexOf(added), 1)
@@ -105,7 +124,7 @@ export const assembleApplications = (
   const titles = new Map(
     drafts.map((one) => [one, splitChecks.includes(one.checks[0]!) ? one.name : chooseName(one)]),
   )
-  joinDrafts(drafts, joins)
+  joinDrafts(drafts, titles, joins)
   const prefix = machine.key ? refIn(machine.site, parseKey(machine.key).ref) : 'outside'
   const marked = drafts.map((draft) => ({ name: draft.name, marks: listMarks(draft) }))
   const ids = assignIds(marked, record.ids, prefix)
@@ -120,6 +139,7 @@ export const assembleApplications = (
       foundName: name && titles.get(draft),
       address,
       isHidden,
+      joined: draft.joined,
       machine: machine.key,
       services: members.map(({ kind, name }) => ({ kind, name })),
       checks: draft.checks.map(({ check }) => check.name),

@@ -2,7 +2,7 @@
 import { AppError } from '../../base/errors.ts'
 import type { ServiceOwner } from '../inside/types.ts'
 import { identifyMember } from './members.ts'
-import type { ApplicationMember, ApplicationPart, JudgedApplication } from './types.ts'
+import type { Application, ApplicationMember, ApplicationPart, JudgedApplication } from './types.ts'
 
 export type ApplicationSettings = {
   name?: string | undefined
@@ -31,6 +31,14 @@ export type ApplicationChoice =
 
 export const markMember = (member: ApplicationMember): string =>
   member.traits?.project ? identifyMember(member) : member.name
+
+export const keyOfPart = ({ kind, name }: Pick<ApplicationPart, 'kind' | 'name'>): string =>
+  `${kind}:${name}`
+
+export const isJoined = (
+  { joined = [] }: Application,
+  part: Pick<ApplicationPart, 'kind' | 'name'>,
+): boolean => joined.some(({ parts }) => parts.includes(keyOfPart(part)))
 
 export const markCheck = (name: string): string => `check ${name}`
 
@@ -67,9 +75,7 @@ export const applyChoice = (
     const [into, part] = [markPart(main.parts[0]!, members), markPart(added.parts[0]!, members)]
     return { joins: [...joins, { part, into }] }
   }
-  const part = application.parts
-    .slice(1)
-    .find(({ kind, name }) => `${kind}:${name}` === choice.part)
+  const part = application.parts.slice(1).find((one) => keyOfPart(one) === choice.part)
   if (!part)
     throw new AppError(
       'invalid',

@@ -6,6 +6,9 @@ import type { ServiceOwner, Supervised } from '../inside/types.ts'
 /** `since` is when a look first missed it (ms). */
 export type DeletedContainer = { name: string; since: number }
 
+/** An application that its owner has made a part of another. Splitting off `part`, given as `KIND:NAME`, takes that back. */
+export type JoinedApplication = { name: string; part: string; parts: readonly string[] }
+
 export type Application = {
   /** The id is unique across sites, and outlasts new containers, versions and names. */
   id: string
@@ -34,6 +37,7 @@ export type Application = {
   hadPolicy?: readonly string[]
   /** Lists and the ring leave it out while it works. */
   isHidden?: boolean | undefined
+  joined?: readonly JoinedApplication[] | undefined
   /** The URL that its owner has entered for the button Open. */
   address?: string | undefined
   /** The name that Jarvis has found, if the owner has chosen another name. */

@@ -172,6 +172,32 @@ test('a join and a split outlast a restart of Jarvis, and end no incident', asyn
   assert.equal(listParts(), parts)
 })
 
+test('after a join, Open does not lead to the site of the other application', async () => {
+  const { stage, alice, tile } = await openDemo()
+  const { ip } = stage.world.guest(303).net
+  insideOf(stage.world.guest(302)).sites = [{ name: 'broker.home.arpa', upstream: `${ip}:1883` }]
+  await stage.pass(minutes(6))
+  assert.is((await tile('Mosquitto')).address, 'https://broker.home.arpa/')
+  await alice.post(`${HOME}/join`, { other: '303-mosquitto' })
+  assert.is((await tile('Home Assistant')).address, `http://${ip}:8123/`)
+})
+
+test('one button undoes a join with all its parts', async () => {
+  const { stage, alice, getPage, tile } = await openDemo()
+  const RED = '/apps/303-node-red'
+  const before = [await tile('Node-RED'), await tile('Home Assistant')]
+  await alice.post(`${RED}/join`, { other: '303-home-assistant' })
+  const page = await getPage(RED)
+  assert.not.match(page, '<option value="check:Home Assistant"')
+  const [, part] = /name="part" value="([^"]+)"><p>Home Assistant was joined/.exec(page)
+  await alice.post(`${RED}/split`, { part })
+  assert.equal([await tile('Node-RED'), await tile('Home Assistant')], before)
+  assert.equal(
+    stage.applications.list().flatMap(({ joined = [] }) => joined),
+    [],
+  )
+})
+
 test('"If it breaks" names the mounts that no backup covers', async () => {
   const { stage, getJson } = await openDemo()
   const guest = stage.world.guest(302)
