@@ -108,7 +108,7 @@ export const steps = (
     ({ at, text, sign, author, job }) => html`<li>${glyph(sign)}<p>${withPathBreaks(text)}${
       job ? html` <a href="${paths.job(job)}">Job ${job}</a>` : ''
     }${
-      author ? html` <span class="note">by ${author}</span>` : ''
+      author ? html` <span class="note">(${author})</span>` : ''
     }</p><time class="fig" datetime="${iso(at)}">${whenOf(at, m)}</time>${undoOf(text, undos?.get(job ?? 0))}</li>
 `,
   )}</ol>`
