@@ -4,6 +4,7 @@ import type { OrderCall } from '../../lib/assistant/chat/intents/order-calls.ts'
 import { joinNames, plainText } from '../../lib/assistant/chat/lookups/saying.ts'
 import { hours } from '../../lib/base/clock.ts'
 import { dateTime } from '../../lib/base/format.ts'
+import { keyOf } from '../../lib/base/keys.ts'
 import type { Requester } from '../../lib/base/requester.ts'
 import { covers, type Scope } from '../../lib/safety/accounts/auth.ts'
 import { auditDetailsOf } from '../checks/audit-details.ts'
@@ -14,7 +15,7 @@ import { labelOfKey } from './lookups/by-key.ts'
 
 type App = Pick<
   RouteServices,
-  'incidents' | 'checks' | 'clock' | 'config' | 'auditLog' | 'cluster' | 'bus'
+  'incidents' | 'checks' | 'clock' | 'config' | 'auditLog' | 'cluster' | 'bus' | 'applications'
 >
 type Perform = (by: Requester) => string
 
@@ -27,19 +28,25 @@ const only =
       ? perform(by)
       : `Nothing was changed. Only ${scope === 'admin' ? 'an admin' : 'a person who may operate'} can give this order, typed on the page of Jarvis.`
 
+const nameObject = ({ applications, cluster }: App, key: string): string => {
+  const application = applications.list().find(({ id }) => keyOf('application', id) === key)
+  return application ? plainText(application.name) : labelOfKey(cluster.snapshot(), key)
+}
+
 const mute = (app: App, { tool, args, timing }: OrderCall, by: Requester): string => {
   const objects = args.objects as string[]
   const incident = typeof args.incident === 'number' ? app.incidents.find(args.incident) : undefined
   const scopes = incident ? [findScope(app, incident)] : objects.map((object) => ({ object }))
   const names = incident
     ? `incident ${incident.id}`
-    : joinNames(objects.map((key) => labelOfKey(app.cluster.snapshot(), key)))
+    : joinNames(objects.map((key) => nameObject(app, key)))
   const ms = tool === 'unmute' ? 0 : timing?.kind === 'for' ? timing.ms : USUAL_MUTE_MS
   const ended = scopes.map((scope) => setMute(app, scope, { ms, reason: 'asked in the chat', by }))
   if (ms > 0)
     return `I have muted ${names} until ${dateTime(app.clock.now() + ms, app.config.timeZone).slice(0, 16)}.`
+  const freed = objects.filter((_, at) => ended[at]).map((key) => nameObject(app, key))
   return ended.includes(true)
-    ? `I have ended the mute of ${names}.`
+    ? `I have ended the mute of ${joinNames(freed)}.`
     : `Nothing was changed: there is no mute of ${names}.`
 }
 

@@ -57,6 +57,7 @@ const describeApplication = (
     ...locate(guest),
     owner,
     application: hasNamesake ? id : name,
+    applicationId: id,
   }
 }
 

@@ -34,6 +34,17 @@ const openOutage = async (model?) => {
 }
 const linksOf = (turn) => extrasOf(turn.steps[0]).links.map(({ text }) => text)
 
+test('a typed mute of an application has the scope of its page, and can be ended', async () => {
+  const { stage, ask } = await openOutage()
+  const browser = { ...desk, session: { id: 'browser' } }
+  const listMuted = () => stage.incidents.mutes.list().map(({ object }) => object)
+  const turn = await ask('mute mosquitto for 2 hours', browser)
+  assert.equal(listMuted(), ['application/303-mosquitto'], said(turn))
+  assert.match(said(turn), 'I have muted Mosquitto until')
+  assert.match(said(await ask('unmute mosquitto', browser)), 'ended the mute of Mosquitto.')
+  assert.equal(listMuted(), [])
+})
+
 test('every message gets the incident, with the log line and the buttons that its reader may use', async () => {
   const { stage, alice, ask, actions } = await openOutage()
   for (const text of ['why is homeassistant down', 'the lights do nothing', 'do not touch it']) {

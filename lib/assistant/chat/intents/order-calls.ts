@@ -127,12 +127,16 @@ const editOf = (verb: Verb, guest: GuestState, value: string): object | undefine
 
 export const serviceCallOf = (
   verb: Verb,
-  { checks, guest, node, owner, application }: NamedService,
+  { checks, guest, node, owner, application, applicationId }: NamedService,
 ): OrderCall | undefined => {
   if (checks.length > 0 && (verb === 'pause' || verb === 'resume'))
     return { tool: verb, args: { checks } }
-  if (checks.length > 0 && (verb === 'mute' || verb === 'unmute'))
-    return { tool: verb, args: { objects: checks.map((name) => keyOf('check', name)) } }
+  const ofChecks = checks.map((name) => keyOf('check', name))
+  // A mute of its checks would not keep Jarvis from restarting the application.
+  const whole = applicationId ? [keyOf('application', applicationId)] : []
+  const objects = verb === 'mute' && applicationId ? whole : [...whole, ...ofChecks]
+  if (objects.length > 0 && (verb === 'mute' || verb === 'unmute'))
+    return { tool: verb, args: { objects } }
   const machine = guest ?? node
   if (!machine || !owner) return undefined
   const place = machine.kind === 'node' ? { node: machine.node } : { vmid: machine.vmid }

@@ -44,6 +44,7 @@ export type NamedService = {
   owner?: ServiceOwner | undefined
   /** It stands for a whole application, which `application_restart` finds by this name or id. */
   application?: string | undefined
+  applicationId?: string | undefined
 }
 
 /** What the page of an incident says, as Markdown, and the pages that help with it. */
