@@ -3,7 +3,7 @@
   const element = (id) => document.getElementById(id)
   const form = element('ask')
   if (!form) return
-  element('voice-place').append(element('voice-controls').content)
+  element('below-ask').append(element('voice-controls').content)
   const field = element('ask-text')
   const settings = { ...element('voice').dataset }
   const writeTo = (id) => (text) => {

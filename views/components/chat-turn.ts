@@ -282,7 +282,7 @@ export const askForm = ({ action, conversation }: AskForm): Html =>
   placeholder="Ask a question, or say what to fix" autocomplete="off" required
   aria-describedby="ask-why"></textarea><kbd aria-hidden="true">/</kbd><button class="btn" aria-label="Send"
   title="Send">${icon('send')}</button><p class="mistake" id="ask-why" role="alert"
-  x-ref="why"></p></form><div id="voice-place" hx-morph-skip></div>
+  x-ref="why"></p></form><div id="below-ask" hx-morph-skip></div>
 <div id="conversation-speech" class="unseen" aria-live="polite" x-data="speech" x-on:htmx:after:swap.document.debounce.300ms="speak"></div>`
 
 /** The same as text. It only grows, so that a terminal can follow it. */
