@@ -46,8 +46,14 @@ type PruneRequest = {
   wanted: { [Period in keyof Retention]?: number | undefined }
 }
 
-/** `lines`: each of its `backups`, as a difference. */
-type PrunePlan = { input: PruneInput; rule: string; backups: StorageContent[]; lines: string[] }
+/** `lines`: each of its `backups`, as a difference. `later`: at most this many wait for the next prune. */
+type PrunePlan = {
+  input: PruneInput
+  rule: string
+  backups: StorageContent[]
+  lines: string[]
+  later: number
+}
 
 export const planPrune = async (
   { timeZone, tests, clock }: JobServices,
@@ -74,9 +80,10 @@ export const planPrune = async (
   const counted = own.filter((one) => !one.protected && !isSavedState(one) && !isUnfinished(one))
   const kept = retained(counted, retention, timeZone)
   const reasons = spared(own, tests.of(site.id, ref.vmid), clock.now())
-  const going = own
-    .filter((one) => removable.has(one.volid) && !kept.has(one) && !reasons.has(one.volid))
-    .slice(-MOST_DELETED)
+  const needless = own.filter(
+    (one) => removable.has(one.volid) && !kept.has(one) && !reasons.has(one.volid),
+  )
+  const going = needless.slice(-MOST_DELETED)
   const staying = own.filter(
     (one) => isUsableBackup(one) && (kept.has(one) || reasons.has(one.volid)),
   )
@@ -94,5 +101,6 @@ export const planPrune = async (
     going: going.map(({ volid, size }) => ({ volid, size })),
     staying: staying.map(({ volid }) => volid),
   }
-  return { input, rule, backups, lines: backups.map(lineOf) }
+  const later = waiting.length + needless.length - going.length
+  return { input, rule, backups, lines: backups.map(lineOf), later }
 }

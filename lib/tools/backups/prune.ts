@@ -8,7 +8,7 @@ import { harmless } from '../../base/sanitize.ts'
 import { paths } from '../../base/urls.ts'
 import type { WriteOutcome } from '../../cluster/proxmox/types.ts'
 import { PRUNE_JOB, type PruneInput, readPruned } from '../../jobs/backups/prune-job.ts'
-import { planPrune } from '../../jobs/backups/prune-plan.ts'
+import { MOST_DELETED, planPrune } from '../../jobs/backups/prune-plan.ts'
 import { backupsKey } from '../../jobs/steps/holds.ts'
 import type { ClusterJobs } from '../cluster-jobs.ts'
 import { defineActionTool, refusal } from '../define-tool.ts'
@@ -73,7 +73,7 @@ export const backupPrune = defineActionTool({
     const { ref: original, label, guest } = await guestTarget(context, vmid)
     if (!guest.nodeOnline) throw refusal('state', 'conflict', `The node of ${label} is offline.`)
     const request = { original, label, storage, node: node ?? original.node, wanted }
-    const { input, rule, backups, lines } = await planPrune(clusterJobs, site, request)
+    const { input, rule, backups, lines, later } = await planPrune(clusterJobs, site, request)
     const { going } = input
     const job = startsJob(context, 'backupPrune', input, onBehalfOf)
     const jobSince = (since: number): Job | undefined =>
@@ -98,6 +98,12 @@ export const backupPrune = defineActionTool({
         goes: `It loses ${count(going.length, 'backup')} for good (${freed})${until}`,
         namesBackups: true,
         stays: 'Its last good backup, and protected ones',
+        warnings:
+          later > 0
+            ? [
+                `Jarvis deletes at most ${MOST_DELETED} backups at once, so up to ${later} more wait for the next prune.`,
+              ]
+            : [],
         listings: [{ title: `Backups on ${storage}`, isDiff: true, isDetail: true, lines }],
       },
       holds: job.holds,

@@ -5,6 +5,7 @@ import { days, hours, minutes, seconds } from '../../../../lib/base/clock.ts'
 import { SAVED_STATE_NOTE } from '../../../../lib/cluster/proxmox/storage.ts'
 import { secretNameOf } from '../../../../lib/incidents/alerts/secret-fields.ts'
 import { addBackup, BACKUPS } from '../../../simulate/cluster.ts'
+import { person } from '../../../support/actions.ts'
 import { jobSuite } from '../../../support/job-scene.ts'
 import { approveCall } from '../../../support/run-job.ts'
 
@@ -19,6 +20,18 @@ test('the backups of another guest with the VMID neither count nor go', async ()
   assert.equal(volidsOf(s.backups()), volidsOf([foreign, newest, second]))
   await s.call(...keeping({ last: 1 }))
   assert.equal(volidsOf(s.backups()), volidsOf([foreign, newest]))
+})
+
+test('the question says that more backups than its limit wait for the next prune', async () => {
+  const s = await open()
+  const { clock, jarvis } = s.scene
+  const [tool, args] = keeping({ last: 3 })
+  const listWarnings = async () =>
+    (await jarvis.tools.dryRun({ tool, args, caller: person })).plan.warnings
+  assert.equal(await listWarnings(), [])
+  for (let day = 40; s.backups().length < 36; day++)
+    addBackup(s.world, s.world.guest(302), clock.now() - days(day))
+  assert.match((await listWarnings()).join(), 'at most 30 backups at once, so up to 3 more')
 })
 
 test('a backup whose owner cannot be read stays', async () => {
