@@ -1,10 +1,17 @@
 /** Tells from a record and a later listing whether a service runs without the data that it had. Pure. */
-import { basename, dirname } from 'node:path'
+import { basename, dirname, relative } from 'node:path'
 import { minutes, seconds } from '../../../base/clock.ts'
+import { groupBy } from '../../../base/group-by.ts'
 import { isBelow } from '../../../base/sanitize.ts'
-import { isOfAccess } from '../access-words.ts'
 import { BURST, findRemoval, hasLostMost, isGone, listLasting } from './compare.ts'
-import type { DataFile, DataListing, DataRecord, LostPlace, MissingData } from './types.ts'
+import type {
+  DataFile,
+  DataListing,
+  DataRecord,
+  LostPlace,
+  MissingData,
+  MovedFolder,
+} from './types.ts'
 
 /** If this folder is newer than a record, the whole disk is a copy, as after a restore. */
 export const SYSTEM_FOLDER = '/etc'
@@ -15,6 +22,9 @@ const MOST_AWAITED = 20
 
 /** The start of a run is known only to this many seconds by the clock of its machine. */
 const START_VARIES_S = 60
+
+/** Clients trust a key, so a service that has made a new one has lost something, however young it was. */
+const KEY_FILE = /\.(?:pem|crt|p12|pfx|jks)$|^id_|(?:^|[._-])(?:key|secret|identity)s?(?:[._-]|$)/i
 
 type Files = Record<string, DataFile>
 type Recorded = Pick<DataRecord, 'now' | 'at' | 'loadedAt' | 'places' | 'files'>
@@ -86,7 +96,7 @@ const listRemadeStores = (
 ): string[] => {
   const startedAt = now - (at - loadedAt) / 1000 - START_VARIES_S
   const isOld = ({ bornAt }: DataFile): boolean => bornAt > 0 && bornAt < startedAt
-  const old = paths.filter((path) => isOld(files[path]!) || isOfAccess(path.slice(place.length)))
+  const old = paths.filter((path) => isOld(files[path]!) || KEY_FILE.test(basename(path)))
   return [...new Set(old.flatMap((path) => findRemade(path, place, now, present) ?? []))]
 }
 
@@ -120,21 +130,26 @@ export const findLosses = (
 
 /**
  * Only files or a folder of the former time prove that, because new data grows to any size. A service saves once more
- * when it stops, so what returns may be newer than the record.
+ * when it stops, so what returns may be newer than the record. Each folder that is known to be moved must be back.
  */
 const hasReturned = (
   { files, replacedAt = 0, remade = '' }: LostPlace,
   present: DataListing,
+  moves: readonly MovedFolder[] = [],
 ): boolean => {
   const isFormerFolder = (present.births[remade] || Infinity) < replacedAt
-  return Object.entries(files).some(([path, was]) => {
-    const is = present.files[path]
+  const isBack = (path: string): boolean => {
+    const [was, is] = [files[path]!, present.files[path]]
     if (is?.identity === was.identity || isCopyOf(was, is)) return true
     if (!is || isGone(files, present)(path)) return false
     return (
-      isFormerFolder || (is.writtenAt >= was.writtenAt && is.writtenAt < Math.floor(replacedAt))
+      (isFormerFolder && isBelow(path, remade)) ||
+      (is.writtenAt >= was.writtenAt && is.writtenAt < Math.floor(replacedAt))
     )
-  })
+  }
+  const paths = Object.keys(files)
+  const moved = moves.map((move) => paths.filter((path) => isBelow(path, move.path)))
+  return paths.some(isBack) && moved.every((some) => some.length === 0 || some.some(isBack))
 }
 
 const dateReplacement = (
@@ -146,6 +161,17 @@ const dateReplacement = (
   const [remade] = lost.flatMap((path) => findRemade(path, place, since, present) ?? [])
   const writes = lost.flatMap((path) => present.files[path]?.writtenAt ?? [])
   return { remade, replacedAt: Math.min(present.births[remade ?? ''] ?? present.now, ...writes) }
+}
+
+/** Databases come first, and then one file of each subfolder in turn, so that a large folder hides no other. */
+const spread = (paths: readonly string[], place: string, files: Files): string[] => {
+  const folders = groupBy(paths, (path) => relative(place, dirname(path)).split('/')[0])
+  return [...folders.values()]
+    .flatMap((some) =>
+      some.map((path, at) => ({ path, turn: files[path]!.content?.schema ? -1 : at })),
+    )
+    .sort((a, b) => a.turn - b.turn)
+    .map(({ path }) => path)
 }
 
 /** A file that a new beginning has brought again, or that was emptied in place, cannot show a return. */
@@ -200,7 +226,7 @@ export const followMissing = (
   at: number,
 ): Pick<DataRecord, 'missing' | 'emptied'> => {
   const [awaited, ...others] = listLostPlaces(record.missing).filter(
-    (one) => !hasReturned(one, present),
+    (one) => !hasReturned(one, present, record.missing?.moves),
   )
   if (record.missing?.place && !awaited) return { missing: undefined, emptied: undefined }
   const known = awaited && { ...record.missing!, ...awaited, others }
@@ -217,7 +243,7 @@ export const followMissing = (
       const mayPass =
         hasOtherData && record.passing?.includes(place) && present.folders[place] !== undefined
       const ago = mayPass ? measureDeparture(lost, record, present) : 0
-      const files = pickAwaited(lost, record.files, present)
+      const files = pickAwaited(spread(lost, place, record.files), record.files, present)
       return { place, at: at - ago, files, ...dateReplacement(lost, place, record.now, present) }
     })
     .sort((a, b) => b.at - a.at)

@@ -2,7 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { hours, minutes, seconds } from '../../../../lib/base/clock.ts'
-import { findLosses } from '../../../../lib/cluster/changes/data/missing.ts'
+import { findLosses, followMissing } from '../../../../lib/cluster/changes/data/missing.ts'
 import { createDataProof } from '../../../../lib/cluster/changes/data/proof.ts'
 import { recordData } from '../../../../lib/cluster/changes/data/recorder.ts'
 import { machineKey, nodeMachine } from '../../../../lib/cluster/machine.ts'
@@ -233,6 +233,54 @@ test('a loss that is dismissed while a record is taken stays dismissed', async (
   shop.onCommand = shop.dismiss
   await shop.record()
   assert.equal(shop.listLacking(), [])
+})
+
+const toFile = (name, bytes, at, more = {}) => ({
+  identity: `${name}.${at}`,
+  bytes,
+  bornAt: at,
+  writtenAt: at,
+  changedAt: at,
+  ...more,
+})
+
+test('of two moved folders, the larger one neither hides the other nor ends the loss alone', () => {
+  const [albums, db] = [`${PHOTOS}/albums`, `${PHOTOS}/db`]
+  const files = Object.fromEntries(
+    Array.from({ length: 30 }, (_, at) => [`${albums}/${at}.jpg`, toFile(at, 900_000, 1)]),
+  )
+  files[`${db}/rows`] = toFile('rows', 500_000, 1)
+  const record = { now: 500, at: 500_000, loadedAt: 400_000, places: [PHOTOS], files }
+  const fresh = { [`${db}/rows`]: toFile('rows', 450_000, 600) }
+  const births = { [PHOTOS]: 1, [albums]: 600, [db]: 600 }
+  const present = { now: 700, files: fresh, folders: { [PHOTOS]: 600 }, births }
+  const { missing } = followMissing(record, present, [], 700_000)
+  assert.ok(missing.files[`${db}/rows`])
+  const moves = [albums, db].map((path) => ({ path, movedTo: `${path}.old` }))
+  const reported = { ...record, missing: { ...missing, moves, isReported: true } }
+  const findAfter = (more) =>
+    followMissing(
+      reported,
+      { ...present, now: 900, files: { ...files, ...more }, births: { ...births, [albums]: 1 } },
+      [],
+      900_000,
+    ).missing
+  assert.ok(findAfter(fresh))
+  assert.is(findAfter({}), undefined)
+})
+
+test('a young folder that was made anew is lost only if it had a key', () => {
+  const isLost = (name) => {
+    const list = (at) => ({
+      '/srv/state': toFile('state', 9000, 1),
+      [`/srv/new/${name}`]: toFile(name, 300, at),
+    })
+    const record = { now: 500, at: 500_000, loadedAt: 400_000, places: ['/srv'], files: list(401) }
+    const present = { now: 700, files: list(600), folders: {}, births: { '/srv/new': 600 } }
+    return findLosses(record, present, []).size > 0
+  }
+  const keys = ['root.key', 'ca.p12', 'id_ed25519', 'identity.json', 'hs_ed25519_secret_key']
+  assert.equal([...keys, 'login_jsp.class', 'authors.html', 'keyframes.css'].filter(isLost), keys)
 })
 
 test.run()
