@@ -43,6 +43,11 @@ test('a typed mute of an application has the scope of its page, and can be ended
   assert.match(said(turn), 'I have muted Mosquitto until')
   assert.match(said(await ask('unmute mosquitto', browser)), 'ended the mute of Mosquitto.')
   assert.equal(listMuted(), [])
+  await ask('mute home assistant for 5 hours', browser)
+  assert.equal(listMuted(), ['application/303-home-assistant'])
+  assert.match(said(await ask('mute home assistant', browser)), 'a longer mute')
+  await ask('unmute homeassistant', browser)
+  assert.equal(listMuted(), [])
 })
 
 test('every message gets the incident, with the log line and the buttons that its reader may use', async () => {

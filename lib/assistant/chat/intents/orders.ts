@@ -198,8 +198,19 @@ const readTargets = (
   const services = kind
     ? grammar.services.map((one) => ({ ...one, application: undefined }))
     : grammar.services
+  // "Home Assistant" is the application, and "homeassistant" its guest, whose mute covers all others there.
+  const mutesService =
+    /mute$/.test(verb) &&
+    !kind &&
+    exact.every(
+      (one) =>
+        one.kind === 'guest' &&
+        foldCase(one.guest.name) !== name &&
+        squeeze(one.guest.name) === squeeze(name),
+    )
   const ofService =
-    (exact.length === 0 || isOfCheck) && readService(name, verb, { ...grammar, services })
+    (exact.length === 0 || isOfCheck || mutesService) &&
+    readService(name, verb, { ...grammar, services })
   if (ofService) return isUnclear ? { ...ofService, call: undefined } : ofService
   const ofApplication =
     verb === 'reboot' && !kind && readAmbiguousRestart(name, exact, words, grammar)
