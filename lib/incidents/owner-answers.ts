@@ -38,6 +38,8 @@ export type OwnerAnswers = {
   note(id: number, text: string, by: string): void
 }
 
+const GUEST_DOWN = ['guest.crashed', 'guest.stopped']
+
 type Options = {
   db: Db
   clock: Pick<Clock, 'now'>
@@ -118,8 +120,7 @@ export const createOwnerAnswers = (options: Options): OwnerAnswers => {
       })
       watch.ends.accept(Number(ref), by)
       // Nothing is left to watch, so it ends at once.
-      for (const down of ['guest.crashed', 'guest.stopped'])
-        watch.tracked.delete(`${down} ${object}`)
+      for (const down of GUEST_DOWN) watch.tracked.delete(`${down} ${object}`)
       checkSite(watch)
       return true
     },
@@ -128,7 +129,8 @@ export const createOwnerAnswers = (options: Options): OwnerAnswers => {
       const snapshot = watch?.snapshot()
       const machine = snapshot && findMachine(snapshot, splitKey(object).key)
       if (!watch || !machine) return false
-      if (snapshot.nodes.some(({ name, planned }) => name === machine.node && planned)) return true
+      if (GUEST_DOWN.some((down) => watch.tracked.has(`${down} ${object}`))) return false
+      if (snapshot.nodes.some((one) => one.name === machine.node && one.isOffOnPurpose)) return true
       const end = machine.kind === 'node' ? undefined : watch.ends.all().get(machine.vmid)
       return machine.condition === 'stopped' && (end?.by !== undefined || end?.sign === 'inside')
     },

@@ -22,7 +22,10 @@ export const listTitledChecks = (snapshot: ClusterSnapshot, extra: PanelData): T
   )
   return judged(snapshot, extra).map((one) => {
     const application = owners.get(one.check.name)
-    const is = one.is === 'paused' && application?.state === 'stopped' ? 'maintenance' : one.is
+    // All applications of a guest that is off are stopped, also after a crash.
+    const isStopped =
+      application?.state === 'stopped' && (!one.guest || one.guest.condition === 'running')
+    const is = one.is === 'paused' && isStopped ? 'maintenance' : one.is
     return { ...one, is, title: findTitle(one.check.name, application) }
   })
 }

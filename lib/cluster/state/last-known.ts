@@ -98,17 +98,24 @@ export const endPlannedDown = ({ nodes }: LastKnown, name: string): void => {
   if (known) nodes.set(name, { reach: known.reach, since: known.since })
 }
 
+/** A shutdown that only its task tells of looks like a reboot, and a reboot would have ended by now. */
+export const mayHangInReboot = ({ nodes }: LastKnown, name: string, now: number): boolean => {
+  const { planned } = nodes.get(name) ?? {}
+  return planned?.mayReboot === true && now > planned.until + REBOOT_MS
+}
+
 /** Why an offline node is down; undefined if nobody has asked for it, or if its restart failed. */
 export const plannedDown = (
-  { nodes, staleSince }: LastKnown,
+  memory: LastKnown,
   name: string,
   now: number,
 ): PlannedDown | undefined => {
+  const { nodes, staleSince } = memory
   const { planned, reach } = nodes.get(name) ?? {}
   if (!planned) return undefined
   // A node that was shut down in time stays so until it is back.
   // The only node is never listed as offline: its API ends with it.
-  const isOverdue = planned.mayReboot && now > planned.until + REBOOT_MS
+  const isOverdue = mayHangInReboot(memory, name, now)
   const isOff = reach === 'offline' || ((staleSince ?? now) < planned.until && !isOverdue)
   const isValid = now < planned.until || (planned.command === 'shutdown' && isOff)
   return isValid ? planned.command : undefined

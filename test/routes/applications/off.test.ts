@@ -28,6 +28,9 @@ const openListed = async () => {
   return { ...t, read, readJson, press }
 }
 
+const leaveAlone = (stage) =>
+  stage.incidents.mutes.add({ object: 'guest/303', reason: 'left alone', madeBy: 'alice' })
+
 test('a rename reaches the wall and the status page, and Stop is no unknown state', async () => {
   const { stage, add, read, readJson, press } = await openListed()
   const listNames = async () =>
@@ -63,12 +66,40 @@ for (const machine of ['guest', 'node'])
 
 test('a crashed guest that is left alone is still named as down', async () => {
   const { stage, read } = await openListed()
-  const until = stage.clock.now() + minutes(60)
-  stage.incidents.mutes.add({ object: 'guest/303', until, reason: 'left alone', madeBy: 'alice' })
+  leaveAlone(stage)
   stage.scenarios.on('guest-crashed', '303')
   await stage.pass(minutes(3))
   for (const page of [paths.jarvis(), paths.statusPage()])
     assert.match(await read(page), `${CHECK} is down`, page)
+})
+
+test('a node that may hang in a reboot is off only while that reboot could last', async () => {
+  const { stage, readJson } = await openListed()
+  const readHeadline = async () => (await readJson(paths.statusPage())).headline
+  const status = `/nodes/${stage.world.guest(303).node}/status`
+  await stage.sites.home.proxmox.post(status, { command: 'shutdown' }, { role: 'operate' })
+  await stage.pass(minutes(3))
+  assert.is(await readHeadline(), `${CHECK} is in maintenance.`)
+  await stage.pass(minutes(40))
+  assert.is(await readHeadline(), `${CHECK} is down.`)
+})
+
+test('a crash is no maintenance, also while its check is paused', async () => {
+  const { stage, readJson } = await openListed()
+  leaveAlone(stage)
+  stage.checks.setPaused(CHECK, true)
+  stage.scenarios.on('guest-crashed', '303')
+  await stage.pass(minutes(3))
+  assert.match((await readJson(paths.statusPage())).headline, 'unknown state')
+})
+
+test('a guest that should always run is down after a shutdown from inside', async () => {
+  const { stage, read } = await openListed()
+  leaveAlone(stage)
+  stage.incidents.restartPolicies.set(303, 'always', 'alice')
+  stage.scenarios.on('guest-powered-off', '303')
+  await stage.pass(minutes(4))
+  assert.match(await read(paths.jarvis()), `${CHECK} is down`)
 })
 
 test('the question about a shutdown names the applications of the node itself', async () => {
