@@ -26,7 +26,7 @@ memory(
     })
     assert.match(await page.locator('#memory').innerText(), 'No entries.')
     await tell(page, { text: 'The <b>plum</b> tree is in the yard.', about: 'a garden' })
-    assert.match(await page.locator('#tell').innerText(), 'expected a subject')
+    assert.match(await page.locator('#tell').innerText(), 'Expected a subject')
     assert.is(await page.inputValue('#tell-text'), 'The <b>plum</b> tree is in the yard.')
     await page.fill('#tell-about', 'garden')
     await page.fill('#tell-key', 'tree')

@@ -102,11 +102,11 @@ sites('add and remove', ({ browser, home, berlin }) =>
       assert.ok(existsSync(join(folder, 'secrets/berlin-audit')))
       await openWhen((html) => html.includes('Remove berlin'))
 
+      await page.getByText('Remove berlin').click()
       for (const [typed, answer] of [
         ['yes', 'The site was not removed'],
         ['berlin', 'these users remain: jarvis-audit@pve, jarvis-operate@pve'],
       ] as const) {
-        await page.getByText('Remove berlin').click()
         await page.fill('#confirm-berlin', typed)
         await page.press('#confirm-berlin', 'Enter')
         await sees(answer)
