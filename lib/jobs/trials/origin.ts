@@ -2,7 +2,7 @@
 import { minutes, seconds } from '../../base/clock.ts'
 import type { Job } from '../../base/job.ts'
 import type { Change, TimeSpan, VainRevert } from '../../cluster/changes/types.ts'
-import { wasPutBack } from './baseline/mended.ts'
+import { wasPutBack } from './baseline/repaired.ts'
 import { CHANGE, RETURN, type TrialInput } from './types.ts'
 
 export type TrialOrigin = { is: 'edit' | 'revert' | 'undo'; job: number }

@@ -31,8 +31,13 @@ test('a process of the node is named everywhere, and no guest is blamed', async 
 
 const node = { name: 'pve', reach: 'online', cpu: 1, cores: 4, ioWait: 0.5 }
 const guest = (vmid: number, cpu?: number, diskRate = 0) => ({
-  ...{ vmid, name: `g${vmid}`, node: 'pve', condition: 'running' },
-  ...{ cpu, cores: 4, diskRate },
+  vmid,
+  name: `g${vmid}`,
+  node: 'pve',
+  condition: 'running',
+  cpu,
+  cores: 4,
+  diskRate,
 })
 const backup = { node: 'pve', type: 'vzdump', object: '100', outcome: 'running' }
 

@@ -5,7 +5,10 @@ import type { TrialInput } from '../types.ts'
 import type { BaselinePart } from './kind.ts'
 
 /** The record has no former state of such an item, by which it could see that the baseline has put it right. */
-const isMendedBy = ({ path, how }: FileChange, group: BaselinePart['groups'][number]): boolean => {
+const isRepairedBy = (
+  { path, how }: FileChange,
+  group: BaselinePart['groups'][number],
+): boolean => {
   if (group.movedTo) return isBelow(path, group.movedTo)
   return group.how !== 'closed' && path === group.path && (how === 'unproved' || how === 'added')
 }
@@ -24,5 +27,5 @@ export const wasPutBack = (change: TimeSpan | Change, jobs: readonly Job[]): boo
     .filter(({ endedAt = 0 }) => change.latest <= endedAt)
     .flatMap(parts)
     .flatMap(({ kind, part }) => (kind === 'baseline' ? (part as BaselinePart).groups : []))
-  return change.items.every((item) => groups.some((group) => isMendedBy(item, group)))
+  return change.items.every((item) => groups.some((group) => isRepairedBy(item, group)))
 }
