@@ -19,7 +19,7 @@ import type { Tracked } from './track.ts'
 export type OwnerAnswers = {
   /** A person acknowledges the incident, which ends its reminders. Returns false if it is over already. */
   dismiss(id: number, by: string): boolean
-  /** A person says that the guest of the incident is meant to be off. Returns false for others. */
+  /** A person says that the guest or node of the incident is meant to be off. Returns false for others. */
   acceptOff(id: number, by: string): boolean
   /** Tells whether somebody is known to have shut down a guest, or the node that a machine is on. */
   isTurnedOff(machine: string): boolean
@@ -109,7 +109,11 @@ export const createOwnerAnswers = (options: Options): OwnerAnswers => {
       const object = store.find(id)?.object ?? ''
       const watch = watchOf(object)
       const { kind, ref } = parseKey(splitKey(object).key)
-      if (kind !== 'guest' || !watch?.ends.all().has(Number(ref))) return false
+      const isOffNode =
+        kind === 'node' &&
+        watch?.snapshot().nodes.some(({ name, reach }) => name === ref && reach === 'offline')
+      const isOffGuest = kind === 'guest' && watch?.ends.all().has(Number(ref))
+      if (!watch || !(isOffNode || isOffGuest)) return false
       const phrase = [['leave', 'it off']] as const
       store.logAction(id, clock.now(), by, { name: 'Leave it off', phrase, outcome: 'done' })
       recorder.credit(id, {
@@ -118,9 +122,10 @@ export const createOwnerAnswers = (options: Options): OwnerAnswers => {
         actions: ['Leave it off'],
         phrase,
       })
-      watch.ends.accept(Number(ref), by)
+      if (isOffNode) watch.keepNodeOff?.(ref)
+      else watch.ends.accept(Number(ref), by)
       // Nothing is left to watch, so it ends at once.
-      for (const down of GUEST_DOWN) watch.tracked.delete(`${down} ${object}`)
+      for (const down of [...GUEST_DOWN, 'node.lost']) watch.tracked.delete(`${down} ${object}`)
       checkSite(watch)
       return true
     },
@@ -130,7 +135,7 @@ export const createOwnerAnswers = (options: Options): OwnerAnswers => {
       const machine = snapshot && findMachine(snapshot, splitKey(object).key)
       if (!watch || !machine) return false
       if (GUEST_DOWN.some((down) => watch.tracked.has(`${down} ${object}`))) return false
-      if (snapshot.nodes.some((one) => one.name === machine.node && one.isOffOnPurpose)) return true
+      if (snapshot.nodes.some((one) => one.name === machine.node && one.planned)) return true
       const end = machine.kind === 'node' ? undefined : watch.ends.all().get(machine.vmid)
       return machine.condition === 'stopped' && (end?.by !== undefined || end?.sign === 'inside')
     },

@@ -43,6 +43,8 @@ export type WatchedSite = {
   checks?(): Scene['checks']
   /** The present outage of this check is no sign of flapping. */
   excuseOutage?(check: string): void
+  /** A person says that this offline node is meant to be off. */
+  keepNodeOff?(node: string): void
   checkNames?: Scene['checkNames']
   restoreTests?(): Scene['restoreTests']
   openEnvironments?(): Scene['openEnvironments']

@@ -271,11 +271,12 @@ export const acceptRemoval = route(
 export const acceptOff = route(
   {
     ...change('off'),
-    summary: 'Says that a guest that stopped by itself is meant to be off.',
+    summary:
+      'Says that a guest that stopped by itself, or a node that is offline, is meant to be off.',
   },
   ({ c, params, done }, app) => {
     if (!app.incidents.acceptOff(find(app, params.id).id, nameOf(c)))
-      throw new AppError('conflict', 'Its guest is not off.')
+      throw new AppError('conflict', 'Its guest or node is not off.')
     return done(...changed(c, app, params.id))
   },
 )

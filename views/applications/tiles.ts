@@ -42,8 +42,7 @@ const findState = (reading: RingReading): ApplicationState => {
   if (isDown(reading)) return application?.state === 'degraded' ? 'degraded' : 'down'
   if (!application) return OF_A_CHECK[is] ?? 'unknown'
   if (guest?.condition === 'stopped' || guest?.condition === 'paused') return 'stopped'
-  if (node && node.reach !== 'online' && is !== 'up')
-    return node.isOffOnPurpose ? 'stopped' : 'unknown'
+  if (node && node.reach !== 'online' && is !== 'up') return node.planned ? 'stopped' : 'unknown'
   return application.state === 'up' && is === 'unsteady' ? 'degraded' : application.state
 }
 

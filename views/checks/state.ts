@@ -79,15 +79,10 @@ export const judged = ({ guests, nodes }: ClusterSnapshot, extra: PanelData): Ju
       const guest = byRef.get(state.check.guest ?? '')
       if (state.isPaused) return { ...state, guest, is: 'paused' }
       if (state.isInMaintenance) return { ...state, guest, is: 'maintenance' }
-      const { planned, isOffOnPurpose } = byName.get(guest?.node ?? state.check.node ?? '') ?? {}
+      const { planned } = byName.get(guest?.node ?? state.check.node ?? '') ?? {}
       const hasFailed = guest && alarmed.has(keyOf('guest', guestRef(guest)))
       const overruled = guest && overruledBy(guest, state)
-      if (
-        planned &&
-        isOffOnPurpose &&
-        !hasFailed &&
-        (overruled || state.status !== 'up' || state.isRetrying)
-      )
+      if (planned && !hasFailed && (overruled || state.status !== 'up' || state.isRetrying))
         return { ...state, guest, is: 'maintenance', reason: PLANNED_WORDS[planned] }
       const isIntended = guest && (guest.condition === 'stopped' || guest.lock) && !hasFailed
       const status = overruled?.status ?? state.status

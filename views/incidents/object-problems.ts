@@ -46,9 +46,9 @@ type Limit = { name: keyof Thresholds; label: string; unit: Threshold['unit'] }
 const inForm = (unit: Limit['unit'], value: number): string =>
   String(unit === 'days' ? value : Math.round(value * 100))
 
-/** For a guest that stopped by itself; empty for other problems. */
+/** For a guest that stopped by itself and a node that is offline; empty for other problems. */
 export const offForm = ({ id, kind, name }: Incident): Html | '' =>
-  kind === 'guest.stopped' || kind === 'guest.crashed'
+  kind === 'guest.stopped' || kind === 'guest.crashed' || kind === 'node.lost'
     ? html`<form method="post" action="${paths.incidentAction(id, 'off')}">${button({ text: 'Keep stopped', label: `Keep stopped: ${shown(name)}` })}</form>`
     : ''
 

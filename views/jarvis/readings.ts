@@ -104,7 +104,7 @@ const readServices = (
         application,
       })
     else if (node && state !== 'removed') {
-      const is = node.isOffOnPurpose ? 'off' : UNCHECKED_HEALTH[state]
+      const is = node.planned ? 'off' : UNCHECKED_HEALTH[state]
       readings.push({ kind: 'unchecked', place, name, href, is, application, guest, node })
     }
   }

@@ -41,9 +41,9 @@ const noteShutdowns = ({ tasks, memory, nodeReports, clocks }: PollReadings, now
     const known = memory.nodes.get(node) ?? { reach: 'online' as const, since: now }
     // Jarvis has asked for it, or knows that it is a reboot.
     const isExpected = known.planned && !known.planned.by && now < known.planned.until
-    // The guests may take longer to stop than the whole reboot should.
-    if (isExpected && known.planned?.command === 'reboot' && endtime === undefined)
-      expectDown(memory, node, 'reboot', now, known.planned.at)
+    // The guests may take longer to stop than the whole reboot or shutdown should.
+    if (isExpected && known.planned && endtime === undefined)
+      expectDown(memory, node, known.planned.command, now, known.planned.at)
     if (known.reach === 'offline' || isExpected) continue
     if (endtime !== undefined) {
       const report = nodeReports.get(node)

@@ -64,7 +64,7 @@ const quorum = ({ memory, snapshot, emit }: Comparison) => {
 }
 
 const nodes = ({ memory, snapshot, emit, isFirst }: Comparison, hasRows: boolean) => {
-  for (const { name, reach, since, planned, uptime } of snapshot.nodes) {
+  for (const { name, reach, since, planned, mayBeShutDown, uptime } of snapshot.nodes) {
     if (reach === 'unknown') continue
     const known = memory.nodes.get(name)
     const isBack = known?.reach === 'offline' && reach === 'online'
@@ -72,7 +72,12 @@ const nodes = ({ memory, snapshot, emit, isFirst }: Comparison, hasRows: boolean
     const askedAt = known?.planned?.at ?? snapshot.now
     const hasBooted = uptime !== undefined && snapshot.now - uptime * 1000 > askedAt
     const isPlanned = reach === 'offline' ? planned !== undefined : !isBack && !hasBooted
-    memory.nodes.set(name, { reach, since, ...(isPlanned && { planned: known?.planned }) })
+    memory.nodes.set(name, {
+      reach,
+      since,
+      ...(isPlanned && { planned: known?.planned }),
+      ...(mayBeShutDown && { mayBeShutDown }),
+    })
     if (!known && !isFirst) emit('node.appeared', { node: name, reach })
     const isLost = reach === 'offline' && (known ? known.reach === 'online' : isFirst)
     // A restart that takes too long is reported as a loss.

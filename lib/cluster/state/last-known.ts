@@ -33,6 +33,8 @@ export type KnownReach = {
   since: number
   /** Somebody has asked the node to go down. `at` is the time of the request, and a restart must end by `until` (ms). */
   planned?: Planned | undefined
+  /** It is offline, and `mayHangInReboot` has ended its excuse. */
+  mayBeShutDown?: true | undefined
 }
 type Planned = {
   command: PlannedDown
@@ -99,24 +101,27 @@ export const endPlannedDown = ({ nodes }: LastKnown, name: string): void => {
 }
 
 /** A shutdown that only its task tells of looks like a reboot, and a reboot would have ended by now. */
-export const mayHangInReboot = ({ nodes }: LastKnown, name: string, now: number): boolean => {
-  const { planned } = nodes.get(name) ?? {}
-  return planned?.mayReboot === true && now > planned.until + REBOOT_MS
+const mayHangInReboot = (planned: Planned | undefined, now: number): boolean =>
+  planned?.mayReboot === true && now > planned.until + REBOOT_MS
+
+/** Tells that a node has gone down in order, and that it is unknown whether it was meant to come back by now. */
+export const mayBeShutDown = ({ nodes }: LastKnown, name: string, now: number): boolean => {
+  const known = nodes.get(name)
+  if (known?.reach !== 'offline') return false
+  return known.planned ? mayHangInReboot(known.planned, now) : known.mayBeShutDown === true
 }
 
-/** Why an offline node is down; undefined if nobody has asked for it, or if its restart failed. */
+/** Why an offline node is down; undefined if nobody has asked for it, or if its restart may have failed. */
 export const plannedDown = (
-  memory: LastKnown,
+  { nodes, staleSince }: LastKnown,
   name: string,
   now: number,
 ): PlannedDown | undefined => {
-  const { nodes, staleSince } = memory
   const { planned, reach } = nodes.get(name) ?? {}
-  if (!planned) return undefined
+  if (!planned || mayHangInReboot(planned, now)) return undefined
   // A node that was shut down in time stays so until it is back.
   // The only node is never listed as offline: its API ends with it.
-  const isOverdue = mayHangInReboot(memory, name, now)
-  const isOff = reach === 'offline' || ((staleSince ?? now) < planned.until && !isOverdue)
+  const isOff = reach === 'offline' || (staleSince ?? now) < planned.until
   const isValid = now < planned.until || (planned.command === 'shutdown' && isOff)
   return isValid ? planned.command : undefined
 }

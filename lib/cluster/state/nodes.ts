@@ -7,7 +7,7 @@ import { grantInstruction } from '../proxmox/grants.ts'
 import { holds } from '../proxmox/rights.ts'
 import { isConsoleTask } from '../proxmox/tasks/task-types.ts'
 import type { ClusterNode, NodeResource } from '../proxmox/types.ts'
-import { mayHangInReboot, plannedDown } from './last-known.ts'
+import { mayBeShutDown, plannedDown } from './last-known.ts'
 import type { ClusterSnapshot, NodeState, Use } from './types.ts'
 
 /** Milliseconds. Rates of nodes are read once a minute; older ones are not shown. */
@@ -47,7 +47,8 @@ export const nodeStates = (
       justBack: justBack || undefined,
       planned,
       plannedBy: planned && readings.memory.nodes.get(name)?.planned?.by,
-      isOffOnPurpose: (planned && !mayHangInReboot(readings.memory, name, now)) || undefined,
+      mayBeShutDown:
+        (reach === 'offline' && mayBeShutDown(readings.memory, name, now)) || undefined,
       isGoingDown: (!isDown && asked !== undefined) || undefined,
       isSilent: (reach === 'online' && isSilent(name, readings)) || undefined,
       since: sinceOf(before.get(name), name, reach, row, readings, now),

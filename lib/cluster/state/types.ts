@@ -97,8 +97,8 @@ export type NodeState = InSite & {
   planned?: PlannedDown | undefined
   /** Who did, if a task of Proxmox tells. */
   plannedBy?: string | undefined
-  /** It is `planned`, and this cannot be a reboot from which it has not come back. */
-  isOffOnPurpose?: true | undefined
+  /** It is offline and no longer `planned`, because it was either shut down or hangs in a reboot. */
+  mayBeShutDown?: true | undefined
   /** Somebody has asked it to go down, and it is still a member of the cluster. */
   isGoingDown?: true | undefined
   /** Its uptime stands still, so pvestatd has stopped or hangs, and its figures are old. */

@@ -96,6 +96,10 @@ const watchSite = (watched: Watched, site: Site, onStop: OnStop): WatchedSite =>
     diagnosis: openDiagnosis(watched, site, onStop),
     checks: () => checksIn(watched, site),
     excuseOutage: watched.checks.excuseOutage,
+    keepNodeOff(node: string) {
+      cluster.expectDown(node, 'shutdown')
+      cluster.lookSoon()
+    },
     checkNames: () => new Set(watched.checks.list().map(({ check }) => check.name.toLowerCase())),
     restoreTests: () => records.tests.latest(id),
     openEnvironments: () => (site === watched.sites.home ? listOpenEnvironments(db, site) : []),

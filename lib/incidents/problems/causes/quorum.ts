@@ -18,11 +18,12 @@ export const lostNodes = ({ snapshot }: Scene): NodeState[] =>
     ({ reach, planned, answersSsh }) => reach === 'offline' && !planned && !answersSsh,
   )
 
-/** The lost nodes that the incident of the quorum stands for. */
+/** The lost nodes that the incident of the quorum stands for. Its repair must not wake one that may be shut down. */
 export const nodesOfQuorum = (scene: Scene): NodeState[] => {
   const { snapshot, now, sinceOf, isMuted } = scene
   const began = sinceOf?.(QUORUM_LOST)
   const nodes = lostNodes(scene).filter((node) => {
+    if (node.mayBeShutDown) return false
     const object = nodeKey(node)
     const reportedAt = sinceOf?.(`node.lost ${object}`) ?? now
     return reportedAt > (began ?? now) - SAME_OUTAGE_MS && !isMuted?.({ kind: 'node.lost', object })

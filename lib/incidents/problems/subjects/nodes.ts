@@ -31,6 +31,19 @@ import { emptyLog } from './inside-file-systems.ts'
 
 const titleOf = (node: NodeState) => ({ object: nodeKey(node), name: nameOf(node.name) })
 
+/** Jarvis does not wake it by itself, because its owner may have opened its case. */
+const SHUT_DOWN_OR_HANGING = {
+  says: 'was shut down, or hangs in a reboot',
+  words: {
+    why: [
+      'It went down in order and has not come back. Jarvis could not read whether a shutdown or a reboot was meant.',
+    ],
+  },
+  nextStep:
+    'If you have shut it down, choose "Keep stopped". Otherwise look at its screen, or wake it.',
+  mayRepair: false,
+} satisfies Partial<Finding>
+
 /** A lost node is one problem: its guests are not judged until it is back. */
 const lost: ProblemRule = {
   reads: 'poll',
@@ -42,11 +55,12 @@ const lost: ProblemRule = {
       severity: 'crit',
       evidence: [...waitingGuests(scene, [node]), ...quorumAtRisk(scene)],
       nextStep: 'Wake the node, or check its power and network.',
+      ...(node.mayBeShutDown && SHUT_DOWN_OR_HANGING),
     })),
   sees: ({ snapshot: { parts }, now }) => isFresh(parts.status, now) && !parts.status.failure,
 }
 
-/** Nobody is alerted, unless the restart takes too long: then the node is offline. */
+/** Nobody is alerted, unless a restart may be taking too long: then the node is offline. */
 const asked: ProblemRule = {
   reads: 'poll',
   find: ({ snapshot: { nodes } }) =>
