@@ -4,30 +4,18 @@ import type { OrderCall } from '../../lib/assistant/chat/intents/order-calls.ts'
 import { joinNames, plainText } from '../../lib/assistant/chat/lookups/saying.ts'
 import { hours } from '../../lib/base/clock.ts'
 import { dateTime } from '../../lib/base/format.ts'
-import { keyOf } from '../../lib/base/keys.ts'
+import { isKeyOf, keyOf } from '../../lib/base/keys.ts'
 import type { Requester } from '../../lib/base/requester.ts'
-import { keyIn } from '../../lib/base/sites.ts'
-import { squeeze } from '../../lib/cluster/checks/names.ts'
-import { machineKey } from '../../lib/cluster/machine.ts'
 import { covers, type Scope } from '../../lib/safety/accounts/auth.ts'
 import { auditDetailsOf } from '../checks/audit-details.ts'
 import type { RouteServices } from '../context.ts'
 import { findScope } from '../incidents/left-alone.ts'
 import { setMute, storedKey } from '../incidents/mute.ts'
 import { labelOfKey } from './lookups/by-key.ts'
-import { servicesOf } from './services.ts'
 
 type App = Pick<
   RouteServices,
-  | 'incidents'
-  | 'checks'
-  | 'clock'
-  | 'config'
-  | 'auditLog'
-  | 'cluster'
-  | 'bus'
-  | 'applications'
-  | 'sites'
+  'incidents' | 'checks' | 'clock' | 'config' | 'auditLog' | 'cluster' | 'bus' | 'applications'
 >
 type Perform = (by: Requester) => string
 
@@ -45,23 +33,13 @@ const nameObject = ({ applications, cluster }: App, key: string): string => {
   return application ? plainText(application.name) : labelOfKey(cluster.snapshot(), key)
 }
 
-/** A guest often bears the name of its application, so an order cannot tell the two apart. */
-const listNamesakes = (app: App, key: string): string[] =>
-  servicesOf(app).flatMap(({ applicationId, names, guest }) => {
-    if (!applicationId || !guest || keyIn(guest.site, machineKey(guest)) !== key) return []
-    const isNamesake = names.some((name) => squeeze(name) === squeeze(guest.name))
-    return isNamesake ? keyOf('application', applicationId) : []
-  })
-
 const mute = (app: App, { tool, args, timing }: OrderCall, by: Requester): string => {
-  const named = args.objects as string[]
-  const objects =
-    tool === 'unmute' ? [...named, ...named.flatMap((key) => listNamesakes(app, key))] : named
+  const objects = args.objects as string[]
   const incident = typeof args.incident === 'number' ? app.incidents.find(args.incident) : undefined
   const scopes = incident ? [findScope(app, incident)] : objects.map((object) => ({ object }))
   const names = incident
     ? `incident ${incident.id}`
-    : joinNames(named.map((key) => nameObject(app, key)))
+    : joinNames(objects.map((key) => nameObject(app, key)))
   const ms = tool === 'unmute' ? 0 : timing?.kind === 'for' ? timing.ms : USUAL_MUTE_MS
   const lastsLonger = ({ object }: { object: string }): boolean =>
     app.incidents.mutes
@@ -77,8 +55,10 @@ const mute = (app: App, { tool, args, timing }: OrderCall, by: Requester): strin
   if (tool === 'mute' && timing?.kind !== 'for' && scopes.every(lastsLonger))
     return `Nothing was changed: a longer mute of ${names} is in force.`
   const ended = scopes.map((scope) => setMute(app, scope, { ms, reason: 'asked in the chat', by }))
+  const reach =
+    !incident && objects.some((key) => isKeyOf('guest', key)) ? ' with all its applications' : ''
   if (ms > 0)
-    return `I have muted ${names} until ${dateTime(app.clock.now() + ms, app.config.timeZone).slice(0, 16)}.`
+    return `I have muted ${names}${reach} until ${dateTime(app.clock.now() + ms, app.config.timeZone).slice(0, 16)}.`
   const freed = objects.filter((_, at) => ended[at]).map((key) => nameObject(app, key))
   return ended.includes(true)
     ? `I have ended the mute of ${joinNames(freed)}.`

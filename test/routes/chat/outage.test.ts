@@ -50,6 +50,38 @@ test('a typed mute of an application has the scope of its page, and can be ended
   assert.equal(listMuted(), [])
 })
 
+test('the name that a guest shares with its application mutes that application alone', async () => {
+  const { stage, ask } = await openOutage()
+  await stage.sites.home.insides.look('guest/302')
+  const browser = { ...desk, session: { id: 'browser' } }
+  const listMuted = () => stage.incidents.mutes.list().map(({ object }) => object)
+  const HOME = 'application/303-home-assistant'
+  for (const [order, object, end] of [
+    ['mute homeassistant', HOME, 'unmute homeassistant'],
+    ['leave homeassistant alone for 2 hours', HOME, 'stop leaving homeassistant alone'],
+    ['mute adguard', 'application/302-adguard-home', 'unmute adguard'],
+    ['mute the guest homeassistant', 'guest/303', 'unmute homeassistant'],
+    ['leave the homeassistant container alone', 'guest/303', 'unmute 303'],
+    ['mute 303 (homeassistant)', 'guest/303', 'unmute the guest homeassistant'],
+  ]) {
+    const answer = said(await ask(order, browser))
+    assert.equal(listMuted(), [object], order)
+    assert.is(answer.includes('with all its applications'), object === 'guest/303', answer)
+    await ask(end, browser)
+    assert.equal(listMuted(), [], end)
+  }
+  await ask('mute homeassistant', browser)
+  await ask('unmute the guest homeassistant', browser)
+  assert.equal(listMuted(), [HOME])
+  const listOffers = async (text) => extrasOf((await ask(text, browser)).steps.at(-1)).offers
+  assert.equal(await listOffers('shut up about adguard until tomorrow'), [
+    'mute AdGuard Home for 12 hours',
+  ])
+  assert.equal(await listOffers('shut up about the guest adguard until tomorrow'), [
+    'mute 302 (adguard) for 12 hours',
+  ])
+})
+
 test('every message gets the incident, with the log line and the buttons that its reader may use', async () => {
   const { stage, alice, ask, actions } = await openOutage()
   for (const text of ['why is homeassistant down', 'the lights do nothing', 'do not touch it']) {

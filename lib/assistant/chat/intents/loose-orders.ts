@@ -123,6 +123,13 @@ const timeOf = (
   return LATER.test(text.replace(time, '').replace(time ? day : '', '')) ? undefined : time
 }
 
+const { guest: GUEST, qemu: VM, lxc: CONTAINER } = en.orders.kinds
+
+const namesAsGuest = (clause: string, vmid: number): boolean =>
+  clause
+    .split(/\W+/)
+    .some((word) => `${GUEST} ${VM} ${CONTAINER} ${vmid}`.split(' ').includes(word))
+
 /** What people call a problem, and the kinds that they mean. */
 const PROBLEM_WORDS = [
   [/\b(storage|disk|space|full)\b/, /[.-](?:disk|filesystem|full|filling|space)$/],
@@ -235,6 +242,9 @@ export const looseOrder = (
             owner,
         )
         .map((one) => serviceName(snapshot, one, true, verb))
+    // Its name may also be that of an application, which the order then prefers.
+    if (s.kind === 'guest' && /mute$/.test(verb) && !namesAsGuest(first.clause, s.guest.vmid))
+      return [s.guest.name]
     if (s.kind === 'store') return s.stores.map(({ id }) => id)
     if (s.kind === 'service')
       return [serviceName(snapshot, s.service, /^(start|shutdown|reboot|force)$/.test(verb), verb)]

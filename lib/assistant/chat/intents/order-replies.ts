@@ -34,7 +34,7 @@ export const explainOrder = (verb: Verb, subjects: readonly QuestionSubject[]): 
     verb === 'restoreOver' ? `restore ${name}` : exampleOf(verb, en.orders.forms[verb]!, name)
   const what =
     verb === 'mute' || verb === 'unmute'
-      ? 'guest, node or check'
+      ? 'application, guest, node or check'
       : verb === 'pause' || verb === 'resume'
         ? 'check'
         : 'guest'

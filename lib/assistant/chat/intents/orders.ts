@@ -198,19 +198,9 @@ const readTargets = (
   const services = kind
     ? grammar.services.map((one) => ({ ...one, application: undefined }))
     : grammar.services
-  // "Home Assistant" is the application, and "homeassistant" its guest, whose mute covers all others there.
-  const mutesService =
-    /mute$/.test(verb) &&
-    !kind &&
-    exact.every(
-      (one) =>
-        one.kind === 'guest' &&
-        foldCase(one.guest.name) !== name &&
-        squeeze(one.guest.name) === squeeze(name),
-    )
   const ofService =
-    (exact.length === 0 || isOfCheck || mutesService) &&
-    readService(name, verb, { ...grammar, services })
+    (/mute$/.test(verb) && !kind && readNamesakeMute(name, verb, exact, grammar)) ||
+    ((exact.length === 0 || isOfCheck) && readService(name, verb, { ...grammar, services }))
   if (ofService) return isUnclear ? { ...ofService, call: undefined } : ofService
   const ofApplication =
     verb === 'reboot' && !kind && readAmbiguousRestart(name, exact, words, grammar)
@@ -235,6 +225,44 @@ const readTargets = (
     target && callFor(target) ? [wordsFor(verb, nameOf(target), to, language)] : [],
   )
   return offers.length > 0 ? { language, offers, why: 'unsure' } : undefined
+}
+
+/**
+ * A guest often bears the name of one of its applications, or the first word of that, and its mute would silence
+ * the others too. Returns undefined if only the guest has this name.
+ */
+const readNamesakeMute = (
+  name: string,
+  verb: Verb,
+  targets: readonly OrderTarget[],
+  grammar: Grammar,
+): OrderReading | undefined => {
+  const isSaid = (one: string): boolean => squeeze(one) === squeeze(name)
+  const guests = targets.flatMap((one) =>
+    one.kind === 'guest' && isSaid(one.guest.name) ? guestRef(one.guest) : [],
+  )
+  if (guests.length === 0 || guests.length < targets.length) return undefined
+  const called = grammar.services.filter(({ names }) => names.some(isSaid))
+  const inGuest = grammar.services.filter(
+    ({ applicationId, guest }) => applicationId && guest && guests.includes(guestRef(guest)),
+  )
+  const meant = [
+    inGuest.filter((one) => called.includes(one)),
+    inGuest.filter((one) => isSaid(one.name.split(' ')[0]!)),
+    called,
+  ].find((some) => some.length > 0)
+  if (!meant) return undefined
+  const services = meant.map((one) => ({ ...one, names: [name] }))
+  // A storage of the same name must not take the place of the application.
+  const snapshot = { ...grammar.snapshot, storages: [] }
+  const order = readService(name, verb, { ...grammar, snapshot, services })
+  if (verb !== 'unmute' || !order?.call) return order
+  // The application would stay silent under a mute of its guest.
+  const objects = [
+    ...(order.call.args.objects as string[]),
+    ...guests.map((ref) => keyOf('guest', ref)),
+  ]
+  return { ...order, call: { ...order.call, args: { ...order.call.args, objects } } }
 }
 
 /**
@@ -308,20 +336,22 @@ const readService = (
     return { language, call: { tool: 'space_free', args }, offers }
   }
   const found = findServices(snapshot, services, name).flatMap(
-    (one): { call: OrderCall | undefined; offer: string }[] => {
+    (one, _, { length }): { call: OrderCall | undefined; offer: string }[] => {
       const { guest, owner } = one
       const own = serviceCallOf(verb, one)
       const call = own && {
         ...own,
         args: { ...own.args, ...siteArgument(snapshot, (guest ?? one.node)?.site) },
       }
+      const needsPlace =
+        call && ('vmid' in call.args || 'node' in call.args || (/mute$/.test(verb) && length > 1))
       if (call)
         return [
           {
             call,
             offer: wordsFor(
               verb,
-              serviceName(snapshot, one, 'vmid' in call.args || 'node' in call.args, verb),
+              serviceName(snapshot, one, needsPlace === true, verb),
               undefined,
               language,
             ),

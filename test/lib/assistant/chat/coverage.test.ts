@@ -194,7 +194,7 @@ test('only a person mutes, and only an admin pauses a check', async ({ jarvis: {
   assert.match(await say('pause the wiki check', person), /^Nothing was changed. Only an admin/)
   assert.equal([muted(), Boolean(services.checks.find('wiki').isPaused)], [[], false])
 
-  await say('mute adguard for 2 hours', person)
+  await say('mute the guest adguard for 2 hours', person)
   assert.equal(muted(), [['guest/302', desk.name]])
   await say('unmute adguard', person)
   assert.equal(muted(), [])
