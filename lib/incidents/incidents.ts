@@ -21,7 +21,7 @@ import { findRepaired, listFailed, type MutableProblem } from './application-mut
 import { type BackupFailures, createBackupFailures } from './backup-failures.ts'
 import { isOutageInMaintenance } from './check-maintenance.ts'
 import { diagnosisOf } from './diagnosis/evidence/collect.ts'
-import { ownObjectOf } from './diagnosis/evidence/failing-checks.ts'
+import { guestOf, ownObjectOf } from './diagnosis/evidence/failing-checks.ts'
 import { isIntended } from './diagnosis/evidence/intended.ts'
 import type { Diagnosis } from './diagnosis/record.ts'
 import { listDiagnoses, listUpdates } from './diagnosis/record.ts'
@@ -47,6 +47,7 @@ import { findStoryEnd } from './problems/details/node-restart.ts'
 import { failedServiceOf } from './problems/failed-service.ts'
 import { disksIn, type FullDisk } from './problems/full-disks.ts'
 import { lookForProblems, type NextStep, type Problem } from './problems/problems.ts'
+import { findOffSince, isDueBack } from './problems/turned-off.ts'
 import type { FailedJob, OwnFailure, Scene } from './problems/types.ts'
 import { createRecorder } from './recorder.ts'
 import {
@@ -293,6 +294,16 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     }
   }
 
+  const followOffTimes = (watch: SiteWatch, scene: Scene): void => {
+    for (const state of scene.checks ?? []) {
+      if (state.status === 'up') continue
+      const machine = guestOf(state, scene)
+      const since = machine && findOffSince(watch, machine, scene)
+      const isOver = state.isOff && (!machine || isDueBack(watch, machine, scene))
+      if (since !== undefined || isOver) watch.setOffSince?.(state.check.name, since)
+    }
+  }
+
   const checkSite = (watch: SiteWatch): void => {
     try {
       watch.pools.learn(watch.snapshot().nodes, watch.probes)
@@ -308,6 +319,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     watch.broken = why
     watch.found = look.found
     excuseOutages(watch, scene, look.problems)
+    followOffTimes(watch, scene)
     try {
       backupFailures.record(watch.id, look.found, watch.snapshot().backups)
     } catch (error) {

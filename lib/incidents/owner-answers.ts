@@ -9,6 +9,7 @@ import { type SiteId, splitKey } from '../base/sites.ts'
 import { findMachine } from '../cluster/state/machines.ts'
 import type { BrokenReport } from './broken-reports.ts'
 import type { Problem } from './problems/problems.ts'
+import { GUEST_DOWN, isTurnedOff } from './problems/turned-off.ts'
 import type { Recorder } from './recorder.ts'
 import { isAboutData } from './recovered-data.ts'
 import { goesWith, mayBeRemoved } from './removal.ts'
@@ -37,8 +38,6 @@ export type OwnerAnswers = {
   /** Adds a line to the timeline. */
   note(id: number, text: string, by: string): void
 }
-
-const GUEST_DOWN = ['guest.crashed', 'guest.stopped']
 
 type Options = {
   db: Db
@@ -133,11 +132,7 @@ export const createOwnerAnswers = (options: Options): OwnerAnswers => {
       const watch = watchOf(object)
       const snapshot = watch?.snapshot()
       const machine = snapshot && findMachine(snapshot, splitKey(object).key)
-      if (!watch || !machine) return false
-      if (GUEST_DOWN.some((down) => watch.tracked.has(`${down} ${object}`))) return false
-      if (snapshot.nodes.some((one) => one.name === machine.node && one.planned)) return true
-      const end = machine.kind === 'node' ? undefined : watch.ends.all().get(machine.vmid)
-      return machine.condition === 'stopped' && (end?.by !== undefined || end?.sign === 'inside')
+      return watch !== undefined && machine !== undefined && isTurnedOff(watch, machine)
     },
     acceptRemoval,
     reportBroken(site, { stillBrokenAfter, ...report }) {

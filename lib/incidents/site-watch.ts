@@ -43,6 +43,8 @@ export type WatchedSite = {
   checks?(): Scene['checks']
   /** The present outage of this check is no sign of flapping. */
   excuseOutage?(check: string): void
+  /** The machine of this check is off on purpose since this time (ms), or no longer. */
+  setOffSince?(check: string, since: number | undefined): void
   /** A person says that this offline node is meant to be off. */
   keepNodeOff?(node: string): void
   checkNames?: Scene['checkNames']

@@ -77,6 +77,8 @@ export type Checks = {
   afterAction(machine: string): void
   /** The present outage of this check is no sign of flapping. */
   excuseOutage(name: string): void
+  /** Its failures from this time on (ms) are no outage, until it passes or the time is undefined again. */
+  setOffSince(name: string, since: number | undefined): void
   tokenOf(name: string): string | undefined
   /** It also accepts a URL from before a restore, which cannot be shown any more. */
   hasFormerToken(name: string): boolean
@@ -412,7 +414,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
     outages(name) {
       const { check, memory, endedOutages } = watchOf(name)
       const { downSince: from, downReason: reason = 'unknown' } = memory
-      const lasting = from === undefined ? [] : [{ from, until: undefined, reason }]
+      const lasting = from === undefined || memory.isOff ? [] : [{ from, until: undefined, reason }]
       return [...lasting, ...endedOutages.toReversed(), ...store.outages(check.name, MOST_OUTAGES)]
     },
     add(checks, by) {
@@ -479,6 +481,13 @@ export const createChecks = (options: ChecksOptions): Checks => {
     runNow: (name) => watchOf(name).runNow(),
     attempt: options.run,
     excuseOutage: (name) => watches.get(idOf(name))?.excuseOutage(),
+    setOffSince(name, since) {
+      const watch = watches.get(idOf(name))
+      if (!watch?.setOffSince(since)) return
+      // An hour that is stored already may have lost some of its failures.
+      saved.get(watch)!.at = 0
+      saveSoon(watch)
+    },
     afterAction(machine) {
       for (const watch of all().filter(({ check }) => machineOf(check) === machine)) {
         watch.expectChange()

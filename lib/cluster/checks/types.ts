@@ -94,6 +94,8 @@ export type CheckMemory = {
   results?: PastResult[] | undefined
   /** It was down when a maintenance began, and has not passed since. */
   wasDown?: boolean | undefined
+  /** Its machine is off on purpose, or boots after that, so its failures are neither an outage nor uptime. */
+  isOff?: boolean | undefined
   /** By an admin. It does not run, and is `pending`. */
   isPaused?: boolean | undefined
   /** On the status page. A tick on the page outranks `statusPage`, except that of jarvis.yaml. */
@@ -123,6 +125,7 @@ export type CheckState = Pick<
   | 'guestIdentity'
   | 'hasPassed'
   | 'isListed'
+  | 'isOff'
   | 'isPaused'
   | 'owner'
   | 'likelyOwner'

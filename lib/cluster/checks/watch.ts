@@ -45,6 +45,8 @@ const AFTER_ACTION_MS = minutes(1)
 const PAUSED: CheckResult = { code: 'cannot-run', text: 'paused' }
 /** So many short outages within this time are flapping. A longer outage has an incident of its own. */
 const FLAPS = { count: 3, withinMs: hours(1), shortMs: minutes(5) }
+/** A shutdown is known to be meant within this time after it has stopped a service. */
+const SHUTDOWN_KNOWN_MS = minutes(30)
 export const DAY_HOURS = 24
 /** Jobs that call this often get a full interval after a start of Jarvis, which may have missed calls. */
 const FREQUENT_S = 300
@@ -64,6 +66,8 @@ export const createWatch = (options: Options) => {
   /** Its last short outages that nothing has excused, the oldest first. */
   let flaps: { from: number; until: number }[] = []
   let isOutageExcused = false
+  /** What its present failure has lately added to the hours. A shutdown takes that back, because it is known late. */
+  let countedDown: { at: number; hour: CheckHour; seconds: number }[] = []
   /** It is set from the last action on its guest. */
   let sinceActionMs: (() => number) | undefined
   let running: Promise<void> | undefined
@@ -134,6 +138,7 @@ export const createWatch = (options: Options) => {
       flappedAt: flaps.at(-1)?.from,
       isRetrying: isRetrying(),
       isInMaintenance,
+      isOff: memory.isOff,
       isOfEarlierGuest,
       isListed: listedByFile ?? memory.isListed ?? check.statusPage,
       dueAt: check.schedule && Number.isFinite(dueAt) ? dueAt : undefined,
@@ -155,8 +160,13 @@ export const createWatch = (options: Options) => {
     const hour = day.at(-1)!
     const most = (isRetrying() ? retryMs : interval()) + seconds(check.timeoutSeconds)
     const counted = isRetrying() ? 'down' : status
-    if (last && counted !== 'pending')
-      hour[counted] += Math.max(0, Math.min(now - last.at, most)) / 1000
+    const spentS = last ? Math.max(0, Math.min(now - last.at, most)) / 1000 : 0
+    if (counted === 'up') hour.up += spentS
+    if (counted === 'down' && !memory.isOff) {
+      hour.down += spentS
+      countedDown = countedDown.filter((one) => isWithin(one.at, SHUTDOWN_KNOWN_MS, now))
+      countedDown.push({ at: now, hour, seconds: spentS })
+    }
     if (ms === undefined || isInMaintenance) return
     hour.answers += 1
     hour.ms += ms
@@ -173,7 +183,7 @@ export const createWatch = (options: Options) => {
 
   const endOutage = (): void => {
     const { downSince: from, downReason: reason = 'unknown' } = memory
-    if (from !== undefined) endedOutages.push({ from, until: clock.now(), reason })
+    if (from !== undefined && !memory.isOff) endedOutages.push({ from, until: clock.now(), reason })
     memory.downSince = undefined
     memory.downReason = undefined
   }
@@ -209,7 +219,11 @@ export const createWatch = (options: Options) => {
       memory.downReason ??= result.text
     } else endOutage()
     memory.hasPassed ||= result.code === 'ok' || undefined
-    if (result.code === 'ok') memory.wasDown = undefined
+    if (result.code === 'ok') {
+      memory.wasDown = undefined
+      memory.isOff = undefined
+      countedDown = []
+    }
     // Not with each success, because a change of the memory costs a write.
     if (status === 'down')
       memory.passedAt = memory.results?.findLast(({ code }) => code === 'ok')?.at ?? memory.passedAt
@@ -221,6 +235,23 @@ export const createWatch = (options: Options) => {
     const isOtherReason = status !== 'up' && before.last?.code !== result.code
     if (status !== before.status || state.isFlapping !== before.isFlapping || isOtherReason)
       onChange(before, state)
+  }
+
+  /** An outage that is older than the shutdown ends with it. */
+  const beginOffTime = (offSince: number): void => {
+    const { downSince: from, downReason: reason = 'unknown' } = memory
+    if (from !== undefined && from < offSince) endedOutages.push({ from, until: offSince, reason })
+    for (const { at, hour, seconds } of countedDown)
+      if (at > offSince) hour.down = Math.max(0, Math.round((hour.down - seconds) * 1000) / 1000)
+    countedDown = []
+    memory.isOff = true
+  }
+
+  const endOffTime = (): void => {
+    memory.isOff = undefined
+    if (memory.downSince === undefined) return
+    memory.downSince = clock.now()
+    memory.downReason = last?.text
   }
 
   const lateText = (): string => {
@@ -344,6 +375,14 @@ export const createWatch = (options: Options) => {
     /** Somebody has acted on its guest, so what follows is no flapping. */
     expectChange(): void {
       sinceActionMs = stopwatch(clock, clock.now())
+    },
+    /** Returns whether that has changed anything. */
+    setOffSince(offSince: number | undefined): boolean {
+      if ((offSince !== undefined) === Boolean(memory.isOff)) return false
+      if (offSince === undefined) endOffTime()
+      else beginOffTime(offSince)
+      state = stateNow()
+      return true
     },
     excuseOutage(): void {
       isOutageExcused = status === 'down'

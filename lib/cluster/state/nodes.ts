@@ -47,6 +47,7 @@ export const nodeStates = (
       justBack: justBack || undefined,
       planned,
       plannedBy: planned && readings.memory.nodes.get(name)?.planned?.by,
+      plannedAt: planned && readings.memory.nodes.get(name)?.planned?.at,
       mayBeShutDown:
         (reach === 'offline' && mayBeShutDown(readings.memory, name, now)) || undefined,
       isGoingDown: (!isDown && asked !== undefined) || undefined,

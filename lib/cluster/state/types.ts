@@ -97,6 +97,8 @@ export type NodeState = InSite & {
   planned?: PlannedDown | undefined
   /** Who did, if a task of Proxmox tells. */
   plannedBy?: string | undefined
+  /** When that was asked, if Jarvis knows (ms). */
+  plannedAt?: number | undefined
   /** It is offline and no longer `planned`, because it was either shut down or hangs in a reboot. */
   mayBeShutDown?: true | undefined
   /** Somebody has asked it to go down, and it is still a member of the cluster. */

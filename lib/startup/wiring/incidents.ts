@@ -96,6 +96,7 @@ const watchSite = (watched: Watched, site: Site, onStop: OnStop): WatchedSite =>
     diagnosis: openDiagnosis(watched, site, onStop),
     checks: () => checksIn(watched, site),
     excuseOutage: watched.checks.excuseOutage,
+    setOffSince: watched.checks.setOffSince,
     keepNodeOff(node: string) {
       cluster.expectDown(node, 'shutdown')
       cluster.lookSoon()
