@@ -2,57 +2,18 @@
 
 import type { RuleRequest } from '../../lib/assistant/chat/chat.ts'
 import type { IntentAnswer } from '../../lib/assistant/chat/intents/answer.ts'
-import { namesOf, normalise } from '../../lib/assistant/chat/intents/names.ts'
-import { findServices } from '../../lib/assistant/chat/intents/service-targets.ts'
-import { foldCase } from '../../lib/assistant/chat/intents/vocabulary.ts'
-import {
-  type IntentContext,
-  type NamedService,
-  plainText,
-} from '../../lib/assistant/chat/lookups/saying.ts'
+import { type IntentContext, plainText } from '../../lib/assistant/chat/lookups/saying.ts'
 import { toAppError } from '../../lib/base/errors.ts'
 import { isOutage } from '../../lib/base/sentences/problem.ts'
-import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { findByService } from '../../lib/cluster/applications/find.ts'
-import { machineKey } from '../../lib/cluster/machine.ts'
 import { covers } from '../../lib/safety/accounts/auth.ts'
 import { reportBroken } from '../applications/broken.ts'
 import { isIncidentOf } from '../applications/history.ts'
 import type { BeforeChat } from '../context.ts'
+import { findNamedApplication } from './named-application.ts'
 
 const REPORT =
   /^(.{1,140}?) (?:is (?:still )?(?:broken|not working)|(works again|is working again))[.!]*$/i
-
-/** Goes by the names of orders, and then by those of questions. A guest stands only for an application that it is named after. */
-const findMeant = (world: IntentContext, said: string): NamedService[] => {
-  const { snapshot, services = [] } = world
-  const named = findServices(snapshot, services, foldCase(said))
-  if (named.length > 0) return named
-  const [names, words] = [namesOf(world), foldCase(said).split(' ')]
-  const exact = names.exact(words)
-  return (exact.length > 0 ? exact : names.similar(words)).flatMap((subject) => {
-    if (subject.kind === 'service') return subject.service
-    return services.filter(
-      ({ guest, name }) =>
-        subject.kind === 'guest' &&
-        guest &&
-        guestRef(guest) === guestRef(subject.guest) &&
-        normalise(name).startsWith(normalise(said)),
-    )
-  })
-}
-
-const findApplication = (app: BeforeChat, world: IntentContext, said: string) => {
-  const ids = findMeant(world, said).map(({ guest, node, owner }) => {
-    const machine = guest ?? node
-    return (
-      machine && findByService(app.applications.of(machine.site, machineKey(machine)), owner)?.id
-    )
-  })
-  const [application, other] = app.applications.list().filter(({ id }) => ids.includes(id))
-  return other ? undefined : application
-}
 
 /** Returns undefined where the usual answer fits: for a known outage, and for a reader who may not operate. */
 export const readBrokenOrder = (
@@ -63,7 +24,7 @@ export const readBrokenOrder = (
 ): IntentAnswer | undefined => {
   const [, said, works] = REPORT.exec(message.trim()) ?? []
   if (!said || by?.kind !== 'person' || !covers(by.scope, 'operate')) return undefined
-  const application = findApplication(app, world, said)
+  const application = findNamedApplication(app, world, said)
   if (!application) return undefined
   const open = app.incidents.findReported(application.id)
   const isKnown =
