@@ -39,16 +39,29 @@ export const dropData = (
 export const isCutInDoubt = (one: FileDifference): boolean =>
   one.how === 'changed' && one.lacking > 0 && !one.former && one.loadedBy.length === 0
 
+/** Selects the code that one of these snapshots or backups may have. */
+export const selectInBackup = (
+  groups: readonly FileDifference[],
+  changes: Parameters<typeof dropData>[1],
+  machine: string,
+  states: readonly { at: number }[],
+): FileDifference[] =>
+  dropData(
+    groups.filter((one) => chooseBackup([one], states)),
+    changes,
+    machine,
+  )
+
 /** A request names only the path. Former content brings its owner and mode along, and without it, only those go back. */
 const keepOnePerPath = (
   groups: readonly FileDifference[],
-  states: readonly { at: number }[],
+  isInBackup: (one: FileDifference) => boolean,
 ): FileDifference[] =>
   groups.flatMap((one) => {
     const twins = groups.filter(({ path }) => path === one.path)
     const changed = twins.find(({ how }) => how === 'changed')
     if (!changed || !twins.some(({ how }) => how === 'closed')) return one
-    const hasContent = changed.lacking === 0 || !!chooseBackup([changed], states)
+    const hasContent = changed.lacking === 0 || isInBackup(changed)
     if (one === changed) return hasContent ? { ...one, isClosed: true } : []
     return hasContent ? [] : one
   })
@@ -66,7 +79,7 @@ export const withoutCopiedData = (
     if (!doubtful.includes(one) || settings.includes(one)) return one
     return one.how === 'changed' ? [] : { ...one, lacking: one.count, former: undefined }
   })
-  return keepOnePerPath(open, states)
+  return keepOnePerPath(open, (one) => selectInBackup([one], changes, machine, states).length > 0)
 }
 
 /** The node never mounts the disk of a VM. */

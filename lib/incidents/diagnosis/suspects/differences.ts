@@ -55,8 +55,12 @@ const isMeant = (word: string, { path: whole, how }: FileDifference): boolean =>
 }
 
 /** An application deletes and rewrites its data all the time, so only a move or a closing in a volume can be damage. */
-const isHiddenInVolume = ({ how, path }: FileDifference, { service }: DifferenceInquiry): boolean =>
-  (how === 'moved' || how === 'closed') && (service.volumes ?? []).some((one) => isBelow(path, one))
+const isHiddenInVolume = (
+  { how, path, isClosed }: FileDifference,
+  { service }: DifferenceInquiry,
+): boolean =>
+  (how === 'moved' || how === 'closed' || isClosed === true) &&
+  (service.volumes ?? []).some((one) => isBelow(path, one))
 
 /** Users rename their own folders in a volume, but neither a volume itself nor a part of a database. */
 const mayBeRenamedByUser = (one: FileDifference, inquiry: DifferenceInquiry): boolean =>
@@ -117,6 +121,10 @@ const rateNaming = (one: FileDifference, inquiry: DifferenceInquiry): number => 
 const mayBeData = ({ isBeside, how, hasShrunk, path }: FileDifference): boolean =>
   isBeside === true && !(isCodeName(path) && (how === 'deleted' || hasShrunk))
 
+/** A file that was also edited keeps its service out all the same. Its button replaces the content, so it must not be data. */
+const keepsOut = (one: FileDifference): boolean =>
+  one.how === 'closed' || (one.isClosed === true && !mayBeData(one))
+
 /** Its service may have written it, so it counts only within the program, and if the service cannot make sense of it. */
 const isUnreadable = (one: FileDifference, inquiry: DifferenceInquiry): boolean =>
   ['bad-config', 'missing-program', 'other'].includes(inquiry.flaw?.kind ?? '') &&
@@ -147,7 +155,7 @@ const isUsed = (one: FileDifference, inquiry: DifferenceInquiry): boolean => {
   if (splitPath(one.path).container || isHiddenInVolume(one, inquiry)) return true
   if (hasTakenAccounts(one, inquiry)) return true
   // A service owns what it writes.
-  if (one.how === 'closed' && !one.sparesOwner && inquiry.isInData?.(one)) return true
+  if (keepsOut(one) && !one.sparesOwner && inquiry.isInData?.(one)) return true
   const needsDocker = kind === 'container' || name === 'docker.service'
   if (needsDocker && [...one.loadedBy, one.package ?? ''].some((word) => OF_DOCKER.test(word)))
     return true
@@ -155,8 +163,7 @@ const isUsed = (one: FileDifference, inquiry: DifferenceInquiry): boolean => {
   if (one.movedTo && inquiry.isInData?.(one) && !inquiry.isInData({ ...one, path: one.movedTo }))
     return true
   const isOfPackage = [...packages, ...libraries, ...mapped].includes(one.package ?? '')
-  if (isOfPackage && (one.how === 'closed' || one.how === 'moved' || mayLackCode(inquiry)))
-    return true
+  if (isOfPackage && (keepsOut(one) || one.how === 'moved' || mayLackCode(inquiry))) return true
   const places = [...roots.map(({ path }) => path), ...Object.keys(program?.places ?? {})]
   return places.some((place) => isBelow(one.path, place) || isBelow(place, one.path))
 }
@@ -317,10 +324,9 @@ export const joinDifferences = (
   const others = open.filter((one) => !related.includes(one)).sort((a, b) => b.at - a.at)
   const losses = inquiry.hasReadItsData ? [] : others.filter(isLoss).slice(0, MOST_TOGETHER)
   const hidden = others
-    .filter(({ lacking }) => lacking === 0)
+    .filter((one) => (one.lacking === 0 || one.isClosed) && !losses.includes(one))
     .filter(
-      (one) =>
-        one.how === 'moved' || one.how === 'closed' || one.isLink || findHostName(one, inquiry),
+      (one) => one.how === 'moved' || keepsOut(one) || one.isLink || findHostName(one, inquiry),
     )
   const groups = [...hidden.map((one) => [one]), ...(losses.length > 0 ? [losses] : [])]
   return [...found, ...groups.map((group) => toChange(group, 0, false))]

@@ -3,9 +3,8 @@
 import { isKeyOf, keyOf, parseKey } from '../../../base/keys.ts'
 import { isBelow, nameOf } from '../../../base/sanitize.ts'
 import {
-  chooseBackup,
-  dropData,
   listReadableSnapshots,
+  selectInBackup,
   withoutCopiedData,
 } from '../../../cluster/changes/baseline/backups.ts'
 import { findBindOf, toNodePath } from '../../../cluster/changes/bound-folders.ts'
@@ -168,8 +167,7 @@ export const listCandidates = (
     const differences = withoutCopiedData(comparison?.files ?? [], changes, machine, states)
       .filter((one) => !isKeyOf('node', machine) || isLeftToBaseline(one))
       .filter((one) => !(hasAccess && one.sparesOwner))
-    const backedUp = differences.filter((one) => chooseBackup([one], states))
-    const inBackup = dropData(backedUp, changes, machine)
+    const inBackup = selectInBackup(differences, changes, machine, states)
     const log = isOfNeed || nextError ? '' : listNewLines(examined, passedAt)
     const failsInside =
       !isOfNeed && (meaningOf(diagnosis.reason).isBroken || !!loggedFlaw || isBetweenCrashes)

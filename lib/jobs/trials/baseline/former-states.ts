@@ -77,9 +77,15 @@ export const describeFormerStates = (states: FormerStates, { services }: TrialRe
   return ` It reads the snapshot ${nameOf(snapshot.name)} of ${date(snapshot)}, and ${takes}.${otherwise}`
 }
 
-const lacksContent = (error: unknown): boolean =>
-  error instanceof AppError &&
-  ['unread-snapshot', 'not-in-backup'].some((rule) => rule === error.details?.rule)
+const isRefusal = (error: unknown, ...rules: string[]): error is AppError =>
+  error instanceof AppError && rules.some((rule) => rule === error.details?.rule)
+
+const lacksContent = (error: unknown): error is AppError =>
+  isRefusal(error, 'unread-snapshot', 'not-in-backup', 'backup')
+
+/** Tells a refusal that concerns only the former content from one that must end the job. */
+export const isAboutContent = (error: unknown): error is AppError =>
+  lacksContent(error) || isRefusal(error, 'edited')
 
 /** `prove` compares what was fetched with the baseline, and refuses with `not-in-backup` if a file differs. */
 export const fetchFormerState = async <Result>(

@@ -1,4 +1,5 @@
 /** The kind that puts groups of files back as the baseline of their machine has them. */
+import { AppError } from '../../../base/errors.ts'
 import { count, someOf } from '../../../base/format.ts'
 import { isBelow } from '../../../base/sanitize.ts'
 import { isOfAccess } from '../../../cluster/changes/access-words.ts'
@@ -28,6 +29,7 @@ import {
   describeFormerStates,
   type FormerStates,
   fetchFormerState,
+  isAboutContent,
   listFetchedPaths,
   listFormerStates,
   planFormerStates,
@@ -39,6 +41,7 @@ import {
   whyNodeFolderStays,
 } from './node-folders.ts'
 import {
+  AS_IT_IS,
   CLOSED,
   EMPTY_FOLDERS,
   KEEP_DIFFERENCES,
@@ -52,13 +55,15 @@ type Group = Pick<FileDifference, 'how' | 'path' | 'movedTo' | 'count'>
 
 /**
  * `since` is that of the comparison. `stops` has the services that are stopped for a move, as `KIND:NAME`.
- * `stays`: a folder holds files of the node itself.
+ * `stays`: a folder holds files of the node itself. `closedToo` has the changed files that get their owner and mode
+ * back even if their content turns out not to come back.
  */
 export type BaselinePart = FormerStates & {
   since: number
   groups: Group[]
   stops: string[]
   stays?: boolean
+  closedToo?: string[]
 }
 
 const toGroup = ({ how, path, movedTo, count }: Group): Group => ({ how, path, movedTo, count })
@@ -116,32 +121,53 @@ const listMounting = ({ site, guest }: InGuest, path: string): ServiceState[] =>
   ].map(({ service }) => service)
 }
 
+/** An owner and a mode need no source, so a backup that cannot be used leaves the groups that go back `without` one. */
+const planSources = async (
+  request: TrialRequest,
+  groups: FileDifference[],
+  without: FileDifference[],
+): Promise<{ groups: FileDifference[]; states: FormerStates }> => {
+  const isLost = ({ lacking }: FileDifference): boolean => lacking > 0
+  try {
+    return { groups, states: await planFormerStates(request, groups.filter(isLost)) }
+  } catch (error) {
+    if (!(error instanceof AppError) || without.some(isLost)) throw error
+    return { groups: without, states: {} }
+  }
+}
+
+const describeDoubt = (
+  unproved: readonly FileDifference[],
+  closedToo: readonly string[],
+): string => {
+  if (closedToo.length > 0)
+    return ` If it finds that the former content is missing, or that ${someOf(closedToo)} was edited and not cut off, it puts back only the former owner and mode.`
+  return unproved.some(({ mustBeCut }) => mustBeCut)
+    ? ' If it finds that a file was edited, and not cut off, it changes nothing.'
+    : ''
+}
+
 const plan: TrialKind<BaselinePart>['plan'] = async (request) => {
   const { differences: paths, service } = request
   if (!paths) return undefined
   const { since, baseline, files } = await compareNow(request)
   const asked = files.filter(({ path }) => paths.includes(path))
-  const known = asked.some(({ former }) => former) ? await listFormerStates(request) : []
-  const groups = withoutCopiedData(
-    asked,
-    request.site.changes,
-    machineKey(request.guest.ref),
-    known,
-  )
-  if (groups.length === 0) return undefined
-  for (const one of groups) requirePlainFiles(request, one)
-  requireApart(request, groups)
-  await requireVacant(request, groups)
-  await requireWholeStore(request, groups)
+  const choose = (known: readonly { at: number }[]): FileDifference[] =>
+    withoutCopiedData(asked, request.site.changes, machineKey(request.guest.ref), known)
+  const wanted = choose(asked.some(({ former }) => former) ? await listFormerStates(request) : [])
+  if (wanted.length === 0) return undefined
+  for (const one of wanted) requirePlainFiles(request, one)
+  requireApart(request, wanted)
+  await requireVacant(request, wanted)
+  await requireWholeStore(request, wanted)
+  const { groups, states } = await planSources(request, wanted, choose([]))
   const stays = listNodeFolders(request, groups).length > 0
-  const states = await planFormerStates(
-    request,
-    groups.filter(({ lacking }) => lacking > 0),
-  )
   const source = describeFormerStates(states, request)
-  const ifCut = groups.some(({ mustBeCut }) => mustBeCut)
-    ? ' If it finds that a file was edited, and not cut off, it changes nothing.'
-    : ''
+  const unproved = groups.filter(({ mustBeCut, lacking }) => mustBeCut || lacking > 0)
+  const closedToo = unproved.every(({ isClosed }) => isClosed)
+    ? unproved.map(({ path }) => path)
+    : []
+  const ifCut = describeDoubt(unproved, closedToo)
   const steps = groups.map(describeStep)
   const moved = groups.filter(({ how }) => how === 'moved').map(({ path }) => path)
   const users = moved.flatMap((path) => listMounting(request, path))
@@ -166,7 +192,13 @@ const plan: TrialKind<BaselinePart>['plan'] = async (request) => {
   const closed = groups.filter(({ how }) => how === 'closed').map(({ path }) => path)
   if (closed.some((path) => isOfAccess(path) || groups.length + request.changes.length > 1))
     warnings.push(MAY_OPEN)
-  const work = { groups: groups.map(toGroup), stops, ...states, ...(stays && { stays }) }
+  const work = {
+    groups: groups.map(toGroup),
+    stops,
+    ...states,
+    ...(stays && { stays }),
+    ...(closedToo.length > 0 && { closedToo }),
+  }
   return {
     part: { since, ...work },
     // The time depends on which services fail at the moment, and one in a crash loop comes and goes.
@@ -198,13 +230,27 @@ export const baselineKind: TrialKind<BaselinePart> = {
   plan,
   async keep(run, part) {
     const words = part.groups.map(({ how, path }) => `${how}:${path}`)
-    const output = await fetchFormerState(run, part, () =>
-      runScript(open(run, part, 'ro'), KEEP_DIFFERENCES, [run.folder, `${part.since}`, ...words]),
-    )
+    const gather = (more: readonly string[] = []): Promise<string> =>
+      runScript(open(run, part, 'ro'), KEEP_DIFFERENCES, [
+        run.folder,
+        `${part.since}`,
+        ...words,
+        ...more,
+      ])
+    const notes: string[] = []
+    const output = await fetchFormerState(run, part, gather).catch(async (error) => {
+      const { closedToo } = part
+      if (!closedToo || !isAboutContent(error)) throw error
+      notes.push(
+        `${error.message} Jarvis puts back only the former owner and mode of ${someOf(closedToo)}.`,
+      )
+      return gather(closedToo.map((path) => `${AS_IT_IS}:${path}`)).catch((second) => {
+        throw second?.details?.rule === 'no-source' ? error : second
+      })
+    })
     const found = parseFileDifferences(output, 0).map((one) => JSON.stringify(toGroup(one)))
     const other = part.groups.find((one) => !found.includes(JSON.stringify(toGroup(one))))
     if (other) throw refuseFor('changed', other.path)
-    const notes: string[] = []
     if (listPaths(part, 'changed').length > 0)
       notes.push(`What Jarvis has replaced is kept in ${run.folder}/files.`)
     if (listPaths(part, 'moved').length > 0)

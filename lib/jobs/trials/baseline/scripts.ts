@@ -12,6 +12,26 @@ import { REQUIRE_UNWRITTEN } from './split-store.ts'
 /** The same job may revert recorded permissions, which have a list of their own. */
 export const CLOSED = 'closed'
 
+/** With this in the place of HOW, a changed file keeps its present content. */
+export const AS_IT_IS = 'present'
+
+/**
+ * Prints the rows of the groups on its input. A file that keeps its content only gets its owner and mode, so it
+ * has no source if the comparison forbids those, as it does for the bit setuid.
+ */
+const CHOOSE = `choose() {
+  awk -F "$tab" -v OFS="$tab" 'FILENAME != "rows" { wanted[$0]; next }
+    $1 == "closed" && $13 == "baseline" { may_open[$3] }
+    $1 ":" $2 in wanted { chosen[++count] = $0 }
+    END {
+      for (row = 1; row <= count; row++) {
+        $0 = chosen[row]
+        if ($1 == "changed" && ("${AS_IT_IS}:" $3) in wanted) $13 = ($3 in may_open) ? "${AS_IT_IS}" : "none"
+        print
+      }
+    }' - rows
+}`
+
 /** `unpack SOURCE ARCHIVE` takes the members on its input out of a package or a kept program. */
 const UNPACK = `untar() { tar -x -C "$folder/unpacked" --no-recursion --no-unquote --verbatim-files-from -T "$work/members" "$@"; }
 unpack() (
@@ -45,6 +65,8 @@ const BUILD = `build() {
         fcopy) mv "copy$path" "$new" ;;
         fbackup) [ "$(stat -c '%s %Y' "$fetched$path")" = "$size $time" ] && mv "$fetched$path" "$new" &&
           { [ "$sum" = - ] || [ "$(md5sum <"$new")" = "$sum  -" ]; } ;;
+        f${AS_IT_IS}) (enter "\${path%/*}" && copy_to "./\${path##*/}" "$new") && [ ! -L "$new" ] ;;
+        fnone) false ;;
         fimage) cp -pP "$member" "$new" ;;
         *) [ ! -L "$folder/unpacked/$member" ] && mv "$folder/unpacked/$member" "$new" &&
           if [ "$source" = package ]; then [ "$(md5sum <"$new")" = "$sum  -" ]; else [ "$(stat -c %s "$new")" = "$size" ]; fi
@@ -66,7 +88,7 @@ const FIND_EDITED = `find_edited() {
  */
 export const KEEP_DIFFERENCES = guestScript(
   'baseline-keep',
-  `${[FILE_FUNCTIONS, COMPARE, UNPACK, BUILD, FIND_EDITED].join('\n')}
+  `${[FILE_FUNCTIONS, COMPARE, CHOOSE, UNPACK, BUILD, FIND_EDITED].join('\n')}
 folder=$1 since=$2; shift 2
 give_up() { rm -rf "$folder"; refuse "$@"; }
 fetched=$folder/${FETCHED}
@@ -74,7 +96,7 @@ find "$folder" -mindepth 1 -maxdepth 1 ! -name ${FETCHED} -exec rm -rf {} +
 mkdir -p "$folder/unpacked" "$folder/${CLOSED}" || refuse no-room "$folder"
 compare "$since" || give_up no-baseline
 [ ! -d "$fetched" ] || tar -C "$fetched" -xzf "$fetched/files.tar.gz" || give_up no-room "$folder"
-printf '%s\\n' "$@" | awk -F "$tab" 'FILENAME != "rows" { wanted[$0]; next } $1 ":" $2 in wanted' - rows >chosen
+printf '%s\\n' "$@" | choose >chosen
 awk -F "$tab" '$13 ~ /package|program/ && !seen[$14]++ { print $13, $14 }' chosen | while read -r source archive; do
   awk -F "$tab" -v archive="$archive" '$13 ~ /package|program/ && $14 == archive { print $15 }' chosen | unpack "$source" "$archive"
 done

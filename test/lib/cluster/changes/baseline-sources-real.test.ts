@@ -1,7 +1,12 @@
 /** Puts files back from images and from backups, also with BusyBox, in a real shell with real overlays. */
 import * as assert from 'uvu/assert'
+import { hours } from '../../../../lib/base/clock.ts'
 import { listUsers } from '../../../../lib/cluster/changes/baseline/authors.ts'
-import { chooseBackup, dropData } from '../../../../lib/cluster/changes/baseline/backups.ts'
+import {
+  chooseBackup,
+  dropData,
+  withoutCopiedData,
+} from '../../../../lib/cluster/changes/baseline/backups.ts'
 import { guestScript } from '../../../../lib/cluster/machine.ts'
 import { compareNow } from '../../../../lib/jobs/trials/baseline/comparison.ts'
 import { baselineKind } from '../../../../lib/jobs/trials/baseline/kind.ts'
@@ -331,6 +336,65 @@ for (const programs of ['gnu', 'busybox'] as const)
     await undo(part)
     assert.is(describe(), damaged)
   })
+
+const SCRIPT = '/opt/tool/lib/c.py'
+const describeScript = (): string => sh(`stat -c '%u:%g %a' ${SCRIPT}; cat ${SCRIPT}`)
+const openTool = (programs: 'gnu' | 'busybox', mode = '644'): void => {
+  open(programs)
+  sh(`${TOOL}; chmod ${mode} ${SCRIPT}; rm -r /var/backups/jarvis-kept`)
+  take()
+}
+/** Leaves `rest` of the script, and gives it to another user. The backup is packed already. */
+const keepClosed = async (rest: string) => {
+  sh(`echo ${rest} >${SCRIPT}; chown 900:900 ${SCRIPT}; chmod 600 ${SCRIPT}`)
+  const groups = withoutCopiedData(await compareSinceStart(), run.site.changes, '', [
+    { at: Date.now() - hours(1) },
+  ])
+  const part = { since: startedAt(), groups, closedToo: [SCRIPT], stops: [] }
+  return { part, said: await baselineKind.keep(run, part) }
+}
+
+for (const programs of ['gnu', 'busybox'] as const)
+  test(`with ${programs}, a shorter file of another owner gets its owner back, and its content only if it was cut`, async () => {
+    openTool(programs)
+    const sound = describeScript()
+    sh(`cp -p ${SCRIPT} /tmp`)
+    for (const [rest, backup, isBack] of [
+      ['1', ':', true],
+      ['edited', ':', false],
+      ['1', `touch ${SCRIPT}`, false],
+    ] as const) {
+      sh(`cp -p /tmp/c.py ${SCRIPT}; ${backup}; rm -r ${run.folder}`)
+      pack(SCRIPT)
+      const { part, said } = await keepClosed(rest)
+      const damaged = describeScript()
+      for (const _ of [1, 2]) await baselineKind.change(run, part)
+      assert.is(describeScript(), isBack ? sound : damaged.replace('900:900 600', '0:0 644'))
+      assert.is(said.includes('only the former owner and mode'), !isBack, said)
+      await undo(part)
+      assert.is(describeScript(), damaged)
+    }
+  })
+
+test('what another owner has edited gets no bit setuid back', async () => {
+  openTool('gnu', '4755')
+  pack(SCRIPT)
+  assert.is(await listRule(keepClosed('edited')), 'edited')
+})
+
+test('a backup that cannot be used leaves the owner and mode to go back', async () => {
+  openTool('gnu')
+  sh(`echo 1 >${SCRIPT}; chown 900 ${SCRIPT}`)
+  const surveyor = { comparisons: { of: () => ({ since: startedAt() }) } }
+  const { calls } = await baselineKind.plan({
+    ...run,
+    site: { ...run.site, changes: { ...run.site.changes, surveyor } },
+    differences: [SCRIPT],
+    backup: 'nas:backup/deleted',
+    findBackups: async () => [{ volid: 'nas:backup/other', at: Date.now() - hours(1) }],
+  })
+  assert.equal(calls, [`give ${SCRIPT} its former owner and mode`])
+})
 
 for (const programs of ['gnu', 'busybox'] as const)
   test(`with ${programs}, who can have written a cut file decides whether it is seen and has a source`, async () => {

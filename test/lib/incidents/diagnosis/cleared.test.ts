@@ -4,6 +4,7 @@ import { hours, seconds } from '../../../../lib/base/clock.ts'
 import { findSuspects } from '../../../../lib/incidents/diagnosis/outages.ts'
 import { listSettingSuspects } from '../../../../lib/incidents/diagnosis/suspects/settings.ts'
 import { findWayBack } from '../../../../lib/incidents/repairs/changes.ts'
+import { decideStep } from '../../../../lib/incidents/repairs/decide.ts'
 import { isOwnRepair, listVainReverts } from '../../../../lib/jobs/trials/origin.ts'
 import { suite } from '../../../support/uvu.ts'
 
@@ -36,13 +37,23 @@ const vain = (reverted, startedAt = SINCE + 1) => ({
   input: { reverted, starts: [service] },
 })
 
-const find = ({ differences = [], changes = [], lines = [BAD_MAGIC], jobs = [], backups = [] }) => {
+const find = ({
+  differences = [],
+  changes = [],
+  lines = [BAD_MAGIC],
+  jobs = [],
+  backups = [],
+  flaw = 'damaged-data',
+  written = {},
+}) => {
   const files = Object.fromEntries(changes.map(({ items: [one] }) => [one.path, one.after]))
   const roots = [{ scope: 'whole', path: '/var/lib/db' }]
-  const services = [{ ...service, roots, packages: [], libraries: [], versions: {} }]
+  const services = [
+    { ...service, roots, packages: [], libraries: [], mapped: ['jre'], versions: {} },
+  ]
   const log = lines.map((text) => ({ text, firstAt: SINCE, lastAt: SINCE }))
   const examined = { services: [{ ...service, startedAt: SINCE, crashes: [], log }] }
-  const diagnosis = { reason: 'failed', cause: 'crashed', service, flaw: { kind: 'damaged-data' } }
+  const diagnosis = { reason: 'failed', cause: 'crashed', service, flaw: { kind: flaw } }
   const outage = { checks: [], diagnoses: [diagnosis], since: SINCE, passedAt: AT - 1 }
   const scene = {
     now: SINCE + hours(1),
@@ -55,13 +66,18 @@ const find = ({ differences = [], changes = [], lines = [BAD_MAGIC], jobs = [], 
       surveyOf: () => ({ services, files }),
       snapshotsOf: () => [],
       copies: { has: (id) => id !== 'lost', read: (id) => Buffer.from(`${id}\n`) },
-      versions: { dataOf: () => ({ [service.name]: [{ places: ['/srv/tables'], files: {} }] }) },
+      versions: {
+        dataOf: () => ({ [service.name]: [{ places: ['/srv/tables'], files: written }] }),
+      },
       surveyor: { comparisons: { of: () => ({ files: differences }) } },
     },
   }
   const problem = { id: 'down', kind: 'check.down', object: 'guest/1', evidence: [], outage }
   const suspects = findSuspects(problem, scene)
-  return { suspects, args: findWayBack(problem, { toRevert: suspects })?.args }
+  const offered = suspects.filter(
+    (suspect) => decideStep('revert', { now: SINCE, outage, suspect }).when === 'click',
+  )
+  return { suspects, offered, args: findWayBack(problem, { toRevert: suspects })?.args }
 }
 
 /** The subject of the cause gets an exclamation mark. */
@@ -136,6 +152,22 @@ test('a file that was edited and closed is one suspect, whose button says what g
     return find({ differences }).suspects.map(({ difference }) => difference.how)
   }
   assert.equal([howWith(0), howWith(1)], [['changed'], ['closed']])
+})
+
+test('a backup takes no step away from a file that was edited and closed', () => {
+  const former = { writtenAt: hours(1), seenAt: hours(2) }
+  const howOf = (path: string, more = {}) => {
+    const shorter = { lacking: 1, former, hasShrunk: true, mustBeCut: true }
+    const differences = [differ('closed', path), { ...differ('changed', path), ...shorter }]
+    const clues = { flaw: 'denied', lines: ['[ERROR] Permission denied'] }
+    const { offered } = find({ differences, backups: [{ at: hours(3) }], ...clues, ...more })
+    return offered.map(({ difference, canRevert }) => canRevert && difference.how)
+  }
+  for (const path of ['/var/lib/db/a.py', '/srv/tables/a.py', '/usr/local/share/a.py']) {
+    assert.equal(howOf(path, { backups: [] }), ['closed'], path)
+    assert.equal(howOf(path), ['changed'], path)
+    assert.equal(howOf(path, { written: { [path]: { isWrittenAtWork: true } } }), ['closed'], path)
+  }
 })
 
 test('a revert that has led to another error is repeated together with what that error names', () => {
