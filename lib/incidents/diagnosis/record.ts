@@ -113,6 +113,8 @@ export type Suspect = {
   hasSeveralFiles?: true | undefined
   /** The application may have saved this file itself. */
   mayBeData?: true | undefined
+  /** The error reads like damaged data, but may as well be about this damaged code. So it is offered, and not called the cause. */
+  rivalsData?: true | undefined
   /** No other change has as much against it. */
   isCause?: boolean | undefined
   kind: Change['kind'] | 'update' | 'difference'

@@ -269,7 +269,7 @@ const decideRevert = (suspect: Suspect, facts: DecisionFacts): OutageDecision =>
     return !outage || isBrokenInside(outage) || reason === 'vm-frozen' ? offer : NEVER
   if (suspect.settings && flaw?.kind === 'damaged-data') return OTHER_CAUSE
   if (suspect.update && cause === 'starting') return NEVER
-  if (isStrong(suspect) || suspect === findQuestioned(facts)) return offer
+  if (isStrong(suspect) || suspect.rivalsData || suspect === findQuestioned(facts)) return offer
   if (suspect.evidence === 'relapse' && flaw?.kind !== 'damaged-data') return offer
   if (suspect.update) return hasRestartFailed(facts) ? offer : RESTART_FIRST
   if (flaw) return suspect.settings || flaw.kind === 'damaged-data' ? OTHER_CAUSE : offer

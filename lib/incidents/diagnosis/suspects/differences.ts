@@ -25,7 +25,7 @@ export type DifferenceInquiry = SuspectInquiry & {
   ofOthers?: readonly OpenChange[] | undefined
   log: string
   failsInside: boolean
-  /** It has got as far as its data, and has found that damaged. */
+  /** It has read something that it calls damaged, so it has got that far without what is deleted. */
   hasReadItsData?: boolean
   isInBackup?(one: FileDifference): boolean
   isInData?(one: FileDifference): boolean
@@ -140,7 +140,13 @@ const hasTakenAccounts = (
   isBelow(ACCOUNT_FILES[0]!, path) &&
   state.some(({ kind, isNew }) => kind === 'user' && !isNew)
 
-/** A service that finds its data damaged or is kept out has got that far without a file that it has neither loaded nor named. */
+/** A runtime reads its archives and caches as it reads data, and has the same words for their damage. */
+const isChangedCode = (one: FileDifference): boolean =>
+  one.how === 'changed' &&
+  !mayBeData(one) &&
+  Boolean(one.package || one.isCache || one.mustBeCut || isCodeName(one.path))
+
+/** A service that finds its data damaged or is kept out has got that far without a deleted file that it has neither loaded nor named. */
 const mayLackCode = ({ flaw }: DifferenceInquiry): boolean =>
   flaw?.kind !== 'damaged-data' && flaw?.kind !== 'denied'
 
@@ -163,7 +169,7 @@ const isUsed = (one: FileDifference, inquiry: DifferenceInquiry): boolean => {
   if (one.movedTo && inquiry.isInData?.(one) && !inquiry.isInData({ ...one, path: one.movedTo }))
     return true
   const isOfPackage = [...packages, ...libraries, ...mapped].includes(one.package ?? '')
-  if (isOfPackage && (keepsOut(one) || one.how === 'moved' || mayLackCode(inquiry))) return true
+  if (isOfPackage && (one.how !== 'deleted' || mayLackCode(inquiry))) return true
   const places = [...roots.map(({ path }) => path), ...Object.keys(program?.places ?? {})]
   return places.some((place) => isBelow(one.path, place) || isBelow(place, one.path))
 }
@@ -203,6 +209,19 @@ const toChange = (
   }
 }
 
+/** With an error that reads like damaged data, only its name or its loading proves that the service has met this code. */
+const toDoubted = (
+  group: readonly FileDifference[],
+  naming: number,
+  { flaw, service }: DifferenceInquiry,
+): Pick<OpenChange, 'rivalsData'> =>
+  flaw?.kind === 'damaged-data' &&
+  naming === 0 &&
+  group.some(isChangedCode) &&
+  !group.some(({ loadedBy }) => loadedBy.includes(service.name))
+    ? { rivalsData: true }
+    : {}
+
 const isLossOfImage = (one: FileDifference): boolean =>
   splitPath(one.path).container !== undefined && isLoss(one)
 
@@ -231,7 +250,10 @@ const groupRelated = (related: readonly FileDifference[], inquiry: DifferenceInq
     if (group) group.all.push(one)
     else groups.push({ all: [one], naming, staysAlone })
   }
-  return groups.map(({ all, naming }) => toChange(all, naming, true, hasSource(all[0]!, inquiry)))
+  return groups.map(({ all, naming }) => ({
+    ...toChange(all, naming, true, hasSource(all[0]!, inquiry)),
+    ...toDoubted(all, naming, inquiry),
+  }))
 }
 
 /** An edit of a file says nothing about the permissions of the folders above it. */
@@ -322,12 +344,17 @@ export const joinDifferences = (
   // Jarvis cannot know all that a service opens, so the other losses are suspects if it fails and nothing else has changed.
   if (found.some(({ isOwn, naming }) => isOwn || naming > 0) || !inquiry.failsInside) return found
   const others = open.filter((one) => !related.includes(one)).sort((a, b) => b.at - a.at)
-  const losses = inquiry.hasReadItsData ? [] : others.filter(isLoss).slice(0, MOST_TOGETHER)
+  const losses = others
+    .filter((one) => isLoss(one) && (!inquiry.hasReadItsData || isChangedCode(one)))
+    .slice(0, MOST_TOGETHER)
   const hidden = others
     .filter((one) => (one.lacking === 0 || one.isClosed) && !losses.includes(one))
     .filter(
       (one) => one.how === 'moved' || keepsOut(one) || one.isLink || findHostName(one, inquiry),
     )
   const groups = [...hidden.map((one) => [one]), ...(losses.length > 0 ? [losses] : [])]
-  return [...found, ...groups.map((group) => toChange(group, 0, false))]
+  return [
+    ...found,
+    ...groups.map((group) => ({ ...toChange(group, 0, false), ...toDoubted(group, 0, inquiry) })),
+  ]
 }

@@ -34,6 +34,7 @@ export const compareSuspects = (a: Candidate, b: Candidate): number =>
 
 /** A boot changes many things at once, so a change around a service is the cause only if the error names it. */
 const standsOut = (first: Candidate, all: readonly Candidate[]): boolean =>
+  !first.rivalsData &&
   (isInside(first) ? isStrong(first) : first.evidence === 'named') &&
   !all.some(
     ({ evidence, naming, subject }) =>

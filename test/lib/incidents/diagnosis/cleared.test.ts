@@ -106,6 +106,29 @@ test('the same holds for recorded permissions', () => {
   assert.equal(list(change({ ...file, uid: 0 })), [`${LOG}!`])
 })
 
+test('damaged code is offered although its error reads like damaged data, but is the cause only if it is loaded or named', () => {
+  const cut = (path: string, more = {}) => ({
+    ...differ('changed', path),
+    hasShrunk: true,
+    ...more,
+  })
+  const modules = cut('/usr/lib/jvm/17/lib/modules', { package: 'jre', hasShrunk: false })
+  const jar = cut('/usr/share/java/h2.jar', { package: 'libh2-java' })
+  const cache = cut('/usr/lib/python3/yaml/__pycache__/reader.pyc', { isCache: true })
+  const offerFor = (one, line: string): string[] =>
+    find({ differences: [one], lines: [line] }).offered.map(
+      ({ subject, isCause }) => subject + (isCause ? '!' : ''),
+    )
+  const ofJava = 'Error occurred during initialization of VM: corrupt jimage'
+  assert.equal(offerFor(modules, ofJava), [modules.path])
+  assert.equal(offerFor({ ...modules, loadedBy: [service.name] }, ofJava), [`${modules.path}!`])
+  assert.equal(offerFor(jar, 'Error: Invalid or corrupt jarfile'), [jar.path])
+  assert.equal(offerFor(jar, `Error: Invalid or corrupt jarfile ${jar.path}`), [`${jar.path}!`])
+  assert.equal(offerFor(cache, "ImportError: bad magic number in 'yaml'"), [cache.path])
+  for (const innocent of [{ ...modules, how: 'deleted' }, cut('/etc/motd')])
+    assert.equal(list({ differences: [innocent] }), [], innocent.path)
+})
+
 test('a difference is cleared only by its own revert, in this outage, that is known not to have helped', () => {
   const after = (...jobs): string[] => list({ ...closed(false), jobs })
   assert.equal(after(vain([LOG])), [])
