@@ -7,7 +7,7 @@ import { machineKey } from '../../lib/cluster/machine.ts'
 import { listMachines } from '../../lib/cluster/state/machines.ts'
 import { addressOf } from '../checks/form.ts'
 import { briefly } from '../checks/patience.ts'
-import type { AppContext } from '../context.ts'
+import type { AppContext, RouteServices } from '../context.ts'
 
 /** The sites of proxies, and the addresses of guests with DHCP, are read only once somebody needs them. */
 export const readAddresses = ({ sites, cluster, clock }: AppContext): Promise<unknown> =>
@@ -19,7 +19,7 @@ export const readAddresses = ({ sites, cluster, clock }: AppContext): Promise<un
   ])
 
 export const createAddressFinder = (
-  app: AppContext,
+  app: RouteServices,
 ): ((one: JudgedApplication) => string | undefined) => {
   const machines = new Map(
     listMachines(app.cluster.snapshot()).map((one) => [keyIn(one.site, machineKey(one)), one]),

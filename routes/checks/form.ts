@@ -133,7 +133,7 @@ export const toFormError = (error: AppError, { type, guest }: Fields): AppError 
 }
 
 export const addressOf = (
-  { sites }: AppContext,
+  { sites }: Pick<AppContext, 'sites'>,
   guest: { site?: string | undefined; vmid: number },
 ) => sites.find(guest.site)?.guestAddresses.of(guest.vmid)
 

@@ -11,6 +11,7 @@ import { paths } from '../../lib/base/urls.ts'
 import { orderCause } from '../../lib/incidents/diagnosis/errors/order-cause.ts'
 import { findQuestioned } from '../../lib/incidents/diagnosis/record.ts'
 import { isOfOneCheck } from '../../lib/incidents/mutes.ts'
+import { detailOf } from '../../lib/incidents/problems/problems.ts'
 import { kindInfo } from '../../lib/incidents/problems/registry.ts'
 import { mayBeRemoved } from '../../lib/incidents/removal.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
@@ -29,6 +30,7 @@ import {
 } from '../../views/incidents/incidents.ts'
 import type { IncidentLead } from '../../views/incidents/lead.ts'
 import type { ShownRepair } from '../../views/jobs/progress.ts'
+import { createAddressFinder } from '../applications/addresses.ts'
 import type { AppContext, RouteServices } from '../context.ts'
 import { text, wholeIn } from '../http/fields.ts'
 import { callerIn, idFrom, isPerson, siteIn } from '../http/request.ts'
@@ -118,6 +120,16 @@ export const pageOf = (c: Ctx, app: AppContext, incident: Incident): IncidentPag
   return isPerson(c) ? page : { ...page, investigation: undefined }
 }
 
+/** Only a look at the application tells whether a step has helped. A failure that joins a report takes over its incident. */
+const findReportedAddress = (app: RouteServices, incident: Incident): string | undefined => {
+  const own =
+    incident.kind === 'application.broken' && detailOf({ ...incident, id: incident.problem })
+  const application = app.applications
+    .list()
+    .find(({ id }) => id === own || app.incidents.findReported(id)?.id === incident.id)
+  return application && createAddressFinder(app)(application)
+}
+
 export const buildPage = (
   app: RouteServices,
   incident: Incident,
@@ -137,6 +149,7 @@ export const buildPage = (
     mayBeRemoved: mayBeRemoved(incident) && !incident.outage?.removed && !findQuestioned(incident),
     log: incidents.entries(incident.id),
     timeline,
+    address: findReportedAddress(app, incident),
     notes: mayAct ? incidents.keptNotes.about(incident) : [],
     earlier: incidents
       .ended({ object: incident.object, limit: 6 })

@@ -95,6 +95,8 @@ export type IncidentPage = IncidentLead & {
   fileConsent?: FileConsent | undefined
   cause?: Cause | undefined
   timeline: readonly TimelineEntry[]
+  /** Where people open the application that was reported as broken. */
+  address?: string | undefined
   /** By job: the buttons that the panel of the last repair does not show. */
   earlierUndos: ReadonlyMap<number, FindingButton>
 }
@@ -188,6 +190,11 @@ const own = { limit: Number.POSITIVE_INFINITY, state: 'fresh' } as const
 const listRows = ({ timeline, reader, incident }: IncidentPage): TimelineRow[] =>
   timelineOf(timeline, reader).map((row) => ({ ...row, text: shortenPaths(row.text, incident) }))
 
+const addressLink = ({ address }: IncidentPage): Html | '' =>
+  address
+    ? html`<p><a href="${address}" target="_blank" rel="noreferrer">${withPathBreaks(shown(address))}</a></p>`
+    : ''
+
 const timelinePanel = (m: IncidentPage): Html =>
   panel({
     ...own,
@@ -195,7 +202,7 @@ const timelinePanel = (m: IncidentPage): Html =>
     title: 'Timeline',
     now: m.now,
     count: lastedWords(m),
-    body: html`${steps(listRows(m), m, m.earlierUndos)}${m.job && !m.lastRepair ? html`<p><a href="${paths.job(m.job.id)}">Repair log</a></p>` : ''}`,
+    body: html`${steps(listRows(m), m, m.earlierUndos)}${addressLink(m)}${m.job && !m.lastRepair ? html`<p><a href="${paths.job(m.job.id)}">Repair log</a></p>` : ''}`,
   })
 
 const lastedWords = ({ incident, now }: IncidentPage): string => {
@@ -329,6 +336,7 @@ export const incidentText = (
     ...m.notes.map(({ text, madeBy }) => `Note by ${shown(madeBy)}: ${text}`),
     '',
     ...timelineOf(m.timeline).map((row) => `${whenOf(row.at, m)}  ${rowText(row)}`),
+    ...(m.address ? [`Address: ${shown(m.address)}`] : []),
   ].join('\n')
 
 const buttonJson = (offered: NextStep['button']) =>

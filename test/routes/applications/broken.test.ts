@@ -131,6 +131,51 @@ test('it quotes a new error of any part, and climbs the ladder without a step th
   assert.match(alerts().at(-1).text, 'alice confirmed that it works again')
 })
 
+test('it does not quote the error of an outage that is over, but does quote a later one', async () => {
+  const { stage, alice, press, until, incident, id } = await openApp(/^Immich$/, [])
+  const [{ name }] = stage.applications.list().find((one) => one.id === id).services
+  const container = stage.world.docker.find(name)
+  const log = (text: string) =>
+    container.log.push({ firstAt: stage.clock.now(), at: stage.clock.now(), text })
+  const findOutage = () => stage.incidents.active().find(({ outage }) => outage)
+  const report = async (): Promise<string> => {
+    await stage.pass(minutes(5))
+    await press('It is broken')
+    const page = await alice.read(paths.incident(incident().id))
+    await press('It works again')
+    return page
+  }
+  log('ERROR the database is locked')
+  stage.scenarios.on('docker-loop', name)
+  await until(findOutage, minutes(10))
+  stage.scenarios.off('docker-loop', name)
+  await until(() => !findOutage(), minutes(30))
+  // The crashes have also left a line without a time in the log.
+  assert.not.match(await report(), /log( of \S+)? says/)
+  await stage.pass(minutes(1))
+  log('ERROR failed to load the model')
+  assert.match(await report(), 'failed to load the model')
+})
+
+test('its timeline has the address of the application, also while a failure has joined it and after its end', async () => {
+  const { stage, alice, unit, until, press, incident } = await openApp(/^home( ?assistant)?$/i)
+  const address = `http://${stage.world.guest(303).net.ip}:8123/`
+  await press('It is broken')
+  const path = paths.incident(incident().id)
+  const expectAddress = async (): Promise<void> => {
+    const [timeline] = /<section id="timeline".*?<\/section>/s.exec(await alice.read(path))
+    assert.match(timeline, `href="${address}"`)
+    assert.match(await alice.read(`${path}?as=text`), `Address: ${address}`)
+  }
+  await expectAddress()
+  unit().state = 'failed'
+  await until(() => incident().kind === 'check.down')
+  await expectAddress()
+  await until(() => incident().kind === 'application.broken' && stage.jobs.open().length === 0)
+  await press('It works again')
+  await expectAddress()
+})
+
 test('it survives a restart of Jarvis, and a real failure joins it without resolving it', async () => {
   const { stage, unit, until, press, incident, step, subjects } = await openEdited()
   await press('It is broken')

@@ -155,7 +155,8 @@ const hasFailedWithCode = (
 
 /**
  * `passedAt`: when a check last saw the service work (ms). `mayBeRare`: no check makes it repeat its error, so each
- * line since then counts. Returns undefined if its log explains nothing.
+ * line since then counts, but none without a time, which may be from any earlier outage.
+ * Returns undefined if its log explains nothing.
  */
 export const findError = (
   service: ExaminedService | undefined,
@@ -167,7 +168,7 @@ export const findError = (
   const workedAt = passedAt ?? service.workedAt ?? 0
   const from = Math.max(workedAt - LOOK_MS, mayBeRare ? 0 : findStartOfRun(service, inside))
   const recent = service.log
-    .filter(({ lastAt = from }) => lastAt >= from)
+    .filter(({ lastAt }) => (lastAt === undefined ? !mayBeRare : lastAt >= from))
     .filter(({ text }) => !OF_A_CHECK.test(text))
     .map((line) => rate(line, workedAt))
   const hasFailed =
