@@ -1,17 +1,10 @@
 /** Tells from a record and a later listing whether a service runs without the data that it had. Pure. */
-import { basename, dirname, relative } from 'node:path'
+import { basename, dirname, join, relative } from 'node:path'
 import { minutes, seconds } from '../../../base/clock.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import { isBelow } from '../../../base/sanitize.ts'
 import { BURST, findRemoval, hasLostMost, isGone, listLasting } from './compare.ts'
-import type {
-  DataFile,
-  DataListing,
-  DataRecord,
-  LostPlace,
-  MissingData,
-  MovedFolder,
-} from './types.ts'
+import type { DataFile, DataListing, DataRecord, LostPlace, MissingData } from './types.ts'
 
 /** If this folder is newer than a record, the whole disk is a copy, as after a restore. */
 export const SYSTEM_FOLDER = '/etc'
@@ -20,14 +13,8 @@ export const SEEN_LATE_MS = minutes(2)
 /** This many lost files are enough to see that the data is back. */
 const MOST_AWAITED = 20
 
-/** The start of a run is known only to this many seconds by the clock of its machine. */
-const START_VARIES_S = 60
-
-/** Clients trust a key, so a service that has made a new one has lost something, however young it was. */
-const KEY_FILE = /\.(?:pem|crt|p12|pfx|jks)$|^id_|(?:^|[._-])(?:key|secret|identity)s?(?:[._-]|$)/i
-
 type Files = Record<string, DataFile>
-type Recorded = Pick<DataRecord, 'now' | 'at' | 'loadedAt' | 'places' | 'files'>
+type Recorded = Pick<DataRecord, 'now' | 'places' | 'files'>
 
 /** Returns the topmost folder above a file that was made after `since`, up to its place. */
 const findRemade = (
@@ -84,21 +71,32 @@ export const listAbandoned = (
   )
 }
 
-/**
- * A small folder may hold what matters most, such as keys. One for scratch files is made anew at each start, so it has
- * no file from before the recorded run. Nor have the keys of a service in its first run.
- */
+/** A program that unpacks or compiles its files at each start makes the same ones again. */
+const hasSameContent = (was: DataFile, is: DataFile | undefined): boolean =>
+  is?.bytes === was.bytes &&
+  was.content !== undefined &&
+  !was.content.schema &&
+  was.content.sum === is.content?.sum &&
+  was.content.ends[1] === is.content.ends[1]
+
+/** A small folder may hold what matters most, such as keys, and neither its names nor its age tell it from scratch files. */
 const listRemadeStores = (
   paths: readonly string[],
   place: string,
-  { now, at, loadedAt, files }: Recorded,
+  { now, files }: Recorded,
   present: DataListing,
 ): string[] => {
-  const startedAt = now - (at - loadedAt) / 1000 - START_VARIES_S
-  const isOld = ({ bornAt }: DataFile): boolean => bornAt > 0 && bornAt < startedAt
-  const old = paths.filter((path) => isOld(files[path]!) || KEY_FILE.test(basename(path)))
-  return [...new Set(old.flatMap((path) => findRemade(path, place, now, present) ?? []))]
+  const changed = paths.filter((path) => !hasSameContent(files[path]!, present.files[path]))
+  return [...new Set(changed.flatMap((path) => findRemade(path, place, now, present) ?? []))]
 }
+
+/** Lists the files of a new folder that are as large as before, with their sizes. `findLosses` needs their `content`. */
+export const listMadeAgain = ({ now, files }: Recorded, present: DataListing): [string, number][] =>
+  Object.entries(files)
+    .filter(([path, { bytes }]) => bytes > 0 && present.files[path]?.bytes === bytes)
+    .filter(([path, was]) => !isCopyOf(was, present.files[path]))
+    .filter(([path]) => (present.births[dirname(path)] ?? 0) > now)
+    .map(([path, { bytes }]) => [path, bytes])
 
 /**
  * Returns the lost files of each place that has lost a database or most of its data, and of each folder in another place
@@ -130,48 +128,53 @@ export const findLosses = (
 
 /**
  * Only files or a folder of the former time prove that, because new data grows to any size. A service saves once more
- * when it stops, so what returns may be newer than the record. Each folder that is known to be moved must be back.
+ * when it stops, so what returns may be newer than the record. Each folder needs its own proof.
  */
 const hasReturned = (
-  { files, replacedAt = 0, remade = '' }: LostPlace,
+  { files, replacedAt = 0, remade = '', formerBornAt }: LostPlace,
   present: DataListing,
-  moves: readonly MovedFolder[] = [],
 ): boolean => {
-  const isFormerFolder = (present.births[remade] || Infinity) < replacedAt
+  const isInFormerFolder = (path: string): boolean =>
+    Boolean(formerBornAt) && present.births[remade] === formerBornAt && isBelow(path, remade)
+  // Some file systems round the time of a write down to its second.
+  const isFormerWrite = (at: number): boolean =>
+    at < (Number.isInteger(at) ? Math.floor(replacedAt) : replacedAt)
   const isBack = (path: string): boolean => {
     const [was, is] = [files[path]!, present.files[path]]
     if (is?.identity === was.identity || isCopyOf(was, is)) return true
     if (!is || isGone(files, present)(path)) return false
-    return (
-      (isFormerFolder && isBelow(path, remade)) ||
-      (is.writtenAt >= was.writtenAt && is.writtenAt < Math.floor(replacedAt))
-    )
+    return isInFormerFolder(path) || (is.writtenAt >= was.writtenAt && isFormerWrite(is.writtenAt))
   }
   const paths = Object.keys(files)
-  const moved = moves.map((move) => paths.filter((path) => isBelow(path, move.path)))
-  return paths.some(isBack) && moved.every((some) => some.length === 0 || some.some(isBack))
+  const folders = groupBy(paths, (path) => (isInFormerFolder(path) ? remade : dirname(path)))
+  return paths.length > 0 && [...folders.values()].every((some) => some.some(isBack))
 }
 
 const dateReplacement = (
   lost: readonly string[],
   place: string,
-  since: number,
+  { now, births }: Pick<DataRecord, 'now' | 'births'>,
   present: DataListing,
-): Pick<LostPlace, 'replacedAt' | 'remade'> => {
-  const [remade] = lost.flatMap((path) => findRemade(path, place, since, present) ?? [])
+): Omit<LostPlace, 'place' | 'files'> => {
+  const [remade] = lost.flatMap((path) => findRemade(path, place, now, present) ?? [])
   const writes = lost.flatMap((path) => present.files[path]?.writtenAt ?? [])
-  return { remade, replacedAt: Math.min(present.births[remade ?? ''] ?? present.now, ...writes) }
+  const replacedAt = Math.min(present.births[remade ?? ''] ?? present.now, ...writes)
+  return { remade, replacedAt, formerBornAt: births?.[remade ?? ''] }
 }
 
-/** Databases come first, and then one file of each subfolder in turn, so that a large folder hides no other. */
-const spread = (paths: readonly string[], place: string, files: Files): string[] => {
-  const folders = groupBy(paths, (path) => relative(place, dirname(path)).split('/')[0])
-  return [...folders.values()]
-    .flatMap((some) =>
-      some.map((path, at) => ({ path, turn: files[path]!.content?.schema ? -1 : at })),
+/** Takes one file of each subfolder in turn, at every depth, so that a large folder hides no other. */
+const interleave = (paths: string[], folder: string): string[] =>
+  [...groupBy(paths, (path) => relative(folder, dirname(path)).split('/')[0]!)]
+    .map(([name, some]) =>
+      ['', '..'].includes(name) ? some : interleave(some, join(folder, name)),
     )
+    .flatMap((some) => some.map((path, turn) => ({ path, turn })))
     .sort((a, b) => a.turn - b.turn)
     .map(({ path }) => path)
+
+const spread = (paths: string[], place: string, files: Files): string[] => {
+  const databases = paths.filter((path) => files[path]!.content?.schema)
+  return [...new Set([...databases, ...interleave(paths, place)])]
 }
 
 /** A file that a new beginning has brought again, or that was emptied in place, cannot show a return. */
@@ -189,8 +192,8 @@ const pickAwaited = (lost: readonly string[], files: Files, present: DataListing
 
 export const listLostPlaces = (missing: MissingData | undefined): LostPlace[] => {
   if (!missing?.place) return []
-  const { place, files, replacedAt, remade, others = [] } = missing
-  return [{ place, files, replacedAt, remade }, ...others]
+  const { place, files, replacedAt, remade, formerBornAt, others = [] } = missing
+  return [{ place, files, replacedAt, remade, formerBornAt }, ...others]
 }
 
 export const isUnlisted = (missing: MissingData | undefined): boolean =>
@@ -226,7 +229,7 @@ export const followMissing = (
   at: number,
 ): Pick<DataRecord, 'missing' | 'emptied'> => {
   const [awaited, ...others] = listLostPlaces(record.missing).filter(
-    (one) => !hasReturned(one, present, record.missing?.moves),
+    (one) => !hasReturned(one, present),
   )
   if (record.missing?.place && !awaited) return { missing: undefined, emptied: undefined }
   const known = awaited && { ...record.missing!, ...awaited, others }
@@ -244,7 +247,7 @@ export const followMissing = (
         hasOtherData && record.passing?.includes(place) && present.folders[place] !== undefined
       const ago = mayPass ? measureDeparture(lost, record, present) : 0
       const files = pickAwaited(spread(lost, place, record.files), record.files, present)
-      return { place, at: at - ago, files, ...dateReplacement(lost, place, record.now, present) }
+      return { place, at: at - ago, files, ...dateReplacement(lost, place, record, present) }
     })
     .sort((a, b) => b.at - a.at)
   const found = latest && {

@@ -1,4 +1,4 @@
-/** Tells a loss on the disks of a machine from one on a share or in a bind mount, which no snapshot or backup undoes. */
+/** Says what an update has lost or may have lost, and where: no snapshot or backup undoes a loss on a share or in a bind mount. */
 import { isBelow } from '../../../base/sanitize.ts'
 import type { Machine } from '../../machine.ts'
 import { type DataUpdate, findDoubtAtStop, findLoss, hasTraceOfUpdate } from './compare.ts'

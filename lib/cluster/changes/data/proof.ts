@@ -1,6 +1,5 @@
 /** A service that has begun anew passes its checks, so the end of its outage waits for a look at its data. */
 import { type Clock, minutes, seconds } from '../../../base/clock.ts'
-import { isBelow } from '../../../base/sanitize.ts'
 import type { ServiceOwner } from '../../inside/types.ts'
 import { type Machine, machineKey } from '../../machine.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
@@ -9,8 +8,9 @@ import type { ServiceState, Survey } from '../services/types.ts'
 import type { VersionStore } from '../version-store.ts'
 import { dropBelow } from './listing.ts'
 import { isUnlisted, listLostPlaces, SEEN_LATE_MS } from './missing.ts'
+import { pickMoves } from './moves.ts'
 import { compareWithRecord, isAcceptedSince } from './recorder.ts'
-import type { DataRecord, DataRecords, MissingData, MovedFolder } from './types.ts'
+import type { DataRecord, DataRecords, MovedFolder } from './types.ts'
 
 /** `since` is the beginning of the outage (ms), and `backSince` its end (monotonic ms). */
 export type Recovery = {
@@ -94,19 +94,6 @@ export const createDataProof = ({
     withData.delete(key)
   }
 
-  const findMoves = async (
-    machine: Machine,
-    service: ServiceState,
-    missing: MissingData,
-  ): Promise<MissingData['moves']> => {
-    const lost = listLostPlaces(missing).flatMap(({ files }) => Object.keys(files))
-    const differences = await listDifferences(machine, service).catch(() => undefined)
-    if (!differences) return missing.moves
-    return differences.flatMap(({ path, movedTo, lacking }) =>
-      movedTo && lacking === 0 && lost.some((one) => isBelow(one, path)) ? { path, movedTo } : [],
-    )
-  }
-
   /** Returns false if it has to be tried again. */
   const compare = async (
     service: ServiceState,
@@ -124,7 +111,13 @@ export const createDataProof = ({
     const isUnseen = !counts && (!found || found.isPartial)
     if (isUnseen && clock.monotonic() - askedAt < GIVES_UP_MS) return false
     const told = counts ? missing : isUnseen ? { at, files: {} } : undefined
-    const moves = counts && missing.place ? await findMoves(machine, service, missing) : undefined
+    const moves =
+      counts && missing.place
+        ? await listDifferences(machine, service).then(
+            (differences) => pickMoves(differences, missing, record!),
+            () => missing.moves,
+          )
+        : undefined
     update(key, service.name, (one) =>
       isAcceptedSince(record, one)
         ? one

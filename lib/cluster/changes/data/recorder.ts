@@ -11,6 +11,7 @@ import type { ServiceState, Survey } from '../services/types.ts'
 import type { VersionStore } from '../version-store.ts'
 import { BURST } from './compare.ts'
 import {
+  addContents,
   dropBelow,
   fillShares,
   hasRunSince,
@@ -25,6 +26,7 @@ import {
   keepVanished,
   listAbandoned,
   listLostPlaces,
+  listMadeAgain,
   listPassing,
 } from './missing.ts'
 import { readServer } from './tables/reading.ts'
@@ -109,6 +111,7 @@ export const takeRecord = async (
     shares,
     lacksShares,
     files,
+    births: listing.births,
     container,
     hasServer,
     hasLargeDisk,
@@ -144,6 +147,7 @@ export const compareWithRecord = async (
     record.files,
   )
   const present = await listAgain(reach, service, { ...record, files })
+  await addContents(reach, present, listMadeAgain(record, present))
   const places = [...record.places, ...lost.map(({ place }) => place)]
   const reached = dropBelow(present, listAbandoned({ places, files }, present))
   const unlisted = present.lacksShares ? (record.shares ?? []) : []

@@ -66,13 +66,20 @@ export type LostPlace = {
   replacedAt?: number | undefined
   /** This folder was made anew in place of theirs. */
   remade?: string | undefined
+  /** The birth of the folder that had that name before, by which it is known again. */
+  formerBornAt?: number | undefined
 }
 
-/** The baseline has shown that the folder `path` lies at `movedTo` now, and can go back. */
-export type MovedFolder = { path: string; movedTo: string }
+/** The baseline has shown that the folder `path` lies at `movedTo` now, and is whole. */
+export type MovedFolder = {
+  path: string
+  movedTo: string
+  /** A database server has gone on with the rest of its files, which this part may no longer fit. */
+  isPartOfDatabase?: true | undefined
+}
 
 /** A service has been seen to run without this data. `at` is in ms by the clock of Jarvis. */
-export type MissingData = Pick<LostPlace, 'replacedAt' | 'remade'> & {
+export type MissingData = Pick<LostPlace, 'replacedAt' | 'remade' | 'formerBornAt'> & {
   /** Undefined if the data could not be listed. */
   place?: string | undefined
   at: number
@@ -94,6 +101,7 @@ export type DataRecord = Pick<
 > & {
   at: number
   version: string
+  births?: DataListing['births'] | undefined
   /** The start of the run in which it was taken (ms). */
   loadedAt: number
   /** The start of that run has emptied these places. */

@@ -354,7 +354,11 @@ export const createSurveyor = (options: SurveyorOptions): Surveyor => {
         state.dataNotedAt = inside.at - RENEWS_MS + RETRIES_MS
         options.log.debug('changes: the data was not noted', { key, reason: messageOf(error) })
       }),
-    ).then(() => data.forget(key))
+    ).then(() => {
+      data.forget(key)
+      // A moved folder may have been deleted since, and is then no longer a way back.
+      if (data.listLacking(key).some(({ moves }) => moves[0])) return data.compareAgain(machine)
+    })
   }
 
   const follow = async (machine: Machine, inside: Inside): Promise<void> => {

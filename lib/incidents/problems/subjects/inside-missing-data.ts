@@ -19,6 +19,7 @@ const listLacking: Judge = (_, machine, { changes }) =>
     const [service, folders] = [nameOf(name), places.map((one) => harmless(one, 200))]
     const { vmid } = machine
     const moved = moves.map(({ path, movedTo }) => harmless(`${path} was moved to ${movedTo}`, 400))
+    const returning = moves.filter((one) => !one.isPartOfDatabase)
     return {
       says: `has a service that may have started without its data (${service})`,
       words: {
@@ -34,12 +35,12 @@ const listLacking: Judge = (_, machine, { changes }) =>
       },
       evidence: [pageLine('Service', service), ...folders.map((one) => pageLine('Folder', one))],
       nextStep:
-        moved.length > 0
+        returning.length > 0
           ? 'If that move was meant and the application has all its data, dismiss this incident.'
           : 'Look at the application. If data is missing, bring it back before your backups are replaced. Dismiss this incident once all is well.',
-      moves,
+      moves: returning,
       button:
-        vmid && moved.length === 0
+        vmid && returning.length === 0
           ? { text: 'Show backups', path: paths.guestBackups(`${vmid}`), isPage: true }
           : undefined,
       detail: name,

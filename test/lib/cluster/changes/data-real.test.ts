@@ -391,6 +391,21 @@ const STARTS = [
     },
     SHOP,
   ],
+  [
+    'has unpacked the same files again',
+    {
+      seed: `touch -d '1 hour ago' pages/*`,
+      off: 'rm -r pages; mkdir pages; echo Damson | tee pages/a.txt pages/b.txt',
+    },
+  ],
+  [
+    'has unpacked only one of them again',
+    {
+      seed: `touch -d '1 hour ago' pages/*`,
+      off: 'rm -r pages; mkdir pages; echo Damson >pages/a.txt',
+    },
+    `${SHOP}/pages`,
+  ],
   ['has written on', { after: 'echo Pear >>journal; header 1 1 5 >shop.db; rm pages/a.txt' }],
   ['has saved a file by replacing it', { off: 'sed -i s/Damson/Quince/ /srv/till/orders' }],
   ['has a new release', { off: `rm /opt/shop/README /opt/shop/stock.csv; ${RELEASE}` }],
@@ -435,15 +450,13 @@ test('a record keeps a database that is deleted while its service runs, but no f
   assert.equal([`${SHOP}/shop.db` in next.files, '/srv/till/orders' in next.files], [true, false])
 })
 
-test('a small folder that is made anew is a loss if its files are older than the recorded run', async () => {
+test('a small folder that is made anew is lost, until a second start in a row has done so', async () => {
   const { record } = await play({
     off: 'rm -r pages; mkdir pages; echo Quince | tee pages/a.txt pages/b.txt',
   })
-  const find = async (loadedAt: number) => (await compare({ ...record, loadedAt })).missing?.place
-  assert.equal(
-    [await find(record.at + hours(1)), await find(record.at)],
-    [`${SHOP}/pages`, undefined],
-  )
+  const { missing, emptied } = await compare(record)
+  assert.is(missing?.place, `${SHOP}/pages`)
+  assert.is((await compare({ ...record, emptied })).missing, undefined)
 })
 
 for (const [how, back] of [

@@ -2,7 +2,8 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { hours, minutes, seconds } from '../../../../lib/base/clock.ts'
-import { findLosses, followMissing } from '../../../../lib/cluster/changes/data/missing.ts'
+import { followMissing } from '../../../../lib/cluster/changes/data/missing.ts'
+import { pickMoves } from '../../../../lib/cluster/changes/data/moves.ts'
 import { createDataProof } from '../../../../lib/cluster/changes/data/proof.ts'
 import { recordData } from '../../../../lib/cluster/changes/data/recorder.ts'
 import { machineKey, nodeMachine } from '../../../../lib/cluster/machine.ts'
@@ -123,26 +124,6 @@ test('such a folder hides no loss in another, and the bare mount point of a disk
   assert.equal(await shop.fail(unmount), [INBOX])
 })
 
-test('keys that were made anew are a loss, also if their service was still in its first run', () => {
-  const file = (bytes, at) => ({
-    identity: `1.${at}`,
-    bytes,
-    bornAt: at,
-    writtenAt: at,
-    changedAt: at,
-  })
-  const listLost = (folder, name) => {
-    const files = (at) => ({ '/srv/state': file(9000, 1), [`${folder}/${name}`]: file(300, at) })
-    const record = { now: 500, at: 500_000, loadedAt: 0, places: ['/srv'], files: files(1) }
-    const present = { now: 700, files: files(600), folders: {}, births: { [folder]: 600 } }
-    return [...findLosses(record, present, []).keys()]
-  }
-  assert.equal(
-    [listLost('/srv/pki', 'root.key'), listLost('/srv/work', 'part')],
-    [['/srv/pki'], []],
-  )
-})
-
 test('the return of one folder leaves the loss of another', async () => {
   const shop = await openShop()
   assert.equal(await shop.fail(() => [PHOTOS, INBOX].forEach(shop.empty)), [PHOTOS, INBOX])
@@ -245,7 +226,7 @@ const toFile = (name, bytes, at, more = {}) => ({
 })
 
 test('of two moved folders, the larger one neither hides the other nor ends the loss alone', () => {
-  const [albums, db] = [`${PHOTOS}/albums`, `${PHOTOS}/db`]
+  const [albums, db] = [`${PHOTOS}/data/albums`, `${PHOTOS}/data/db`]
   const files = Object.fromEntries(
     Array.from({ length: 30 }, (_, at) => [`${albums}/${at}.jpg`, toFile(at, 900_000, 1)]),
   )
@@ -256,8 +237,7 @@ test('of two moved folders, the larger one neither hides the other nor ends the 
   const present = { now: 700, files: fresh, folders: { [PHOTOS]: 600 }, births }
   const { missing } = followMissing(record, present, [], 700_000)
   assert.ok(missing.files[`${db}/rows`])
-  const moves = [albums, db].map((path) => ({ path, movedTo: `${path}.old` }))
-  const reported = { ...record, missing: { ...missing, moves, isReported: true } }
+  const reported = { ...record, missing: { ...missing, isReported: true } }
   const findAfter = (more) =>
     followMissing(
       reported,
@@ -269,18 +249,52 @@ test('of two moved folders, the larger one neither hides the other nor ends the 
   assert.is(findAfter({}), undefined)
 })
 
-test('a young folder that was made anew is lost only if it had a key', () => {
-  const isLost = (name) => {
-    const list = (at) => ({
-      '/srv/state': toFile('state', 9000, 1),
-      [`/srv/new/${name}`]: toFile(name, 300, at),
-    })
-    const record = { now: 500, at: 500_000, loadedAt: 400_000, places: ['/srv'], files: list(401) }
-    const present = { now: 700, files: list(600), folders: {}, births: { '/srv/new': 600 } }
-    return findLosses(record, present, []).size > 0
+test('the return of a moved folder leaves the loss of a database beside it', () => {
+  const files = { '/srv/a/shop.db': toFile('db', 900, 1), '/srv/a/pages/1': toFile('1', 900, 1) }
+  const list = (some) => ({ now: 700, files: some, folders: { '/srv/a': 600 }, births: {} })
+  const record = { now: 500, at: 500_000, places: ['/srv/a'], files }
+  const { missing } = followMissing(record, list({}), [], 700_000)
+  const reported = { ...record, missing: { ...missing, isReported: true } }
+  const { '/srv/a/shop.db': _, ...pages } = files
+  assert.ok(followMissing(reported, list(pages), [], 900_000).missing)
+  assert.is(followMissing(reported, list(files), [], 900_000).missing, undefined)
+})
+
+test('a last save is told from a new file within one second, unless its time is rounded', () => {
+  const lost = { place: '/srv', files: { '/srv/a': toFile('a', 900, 1) }, replacedAt: 600.7 }
+  const record = { now: 650, places: [], files: {}, missing: { ...lost, isReported: true } }
+  const isBack = (writtenAt) => {
+    const files = { '/srv/a': toFile('a', 901, 690, { writtenAt }) }
+    return !followMissing(record, { now: 700, files, folders: {}, births: {} }, [], 0).missing
   }
-  const keys = ['root.key', 'ca.p12', 'id_ed25519', 'identity.json', 'hs_ed25519_secret_key']
-  assert.equal([...keys, 'login_jsp.class', 'authors.html', 'keyframes.css'].filter(isLost), keys)
+  assert.equal([599, 600.2, 600, 600.8].map(isBack), [true, true, false, false])
+})
+
+test('an older folder that takes the place of the lost one does not bring its data back', () => {
+  const list = (at, bornAt) => ({
+    now: at + 100,
+    files: { '/srv/a/rows': toFile('rows', 900, at) },
+    folders: {},
+    births: { '/srv/a': bornAt },
+  })
+  const record = { ...list(400, 50), places: ['/srv/a'] }
+  const { missing } = followMissing(record, list(600, 600), [], 0)
+  const reported = { ...record, missing: { ...missing, isReported: true } }
+  const isBack = (bornAt) => !followMissing(reported, list(800, bornAt), [], 0).missing
+  assert.equal([20, 50].map(isBack), [false, true])
+})
+
+test('only the whole folder of a database server can go back', () => {
+  const missing = { place: '/srv/db', files: { '/srv/db/shop/rows': {} } }
+  const isPart = (path, hasServer) =>
+    pickMoves([{ path, movedTo: '/old', lacking: 0 }], missing, {
+      places: ['/srv/db'],
+      hasServer,
+    })[0].isPartOfDatabase
+  assert.equal(
+    [isPart('/srv/db/shop', true), isPart('/srv/db', true), isPart('/srv/db/shop', undefined)],
+    [true, undefined, undefined],
+  )
 })
 
 test.run()
