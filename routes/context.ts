@@ -120,6 +120,8 @@ export type HttpEnv = {
     typed?: Record<string, unknown>
     refusal?: AppError
     success?: string | undefined
+    /** The form was sent without a login, which then leads back to this page. */
+    formAwaitsLogin?: string | undefined
   }
 }
 export type App = Hono<HttpEnv>

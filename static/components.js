@@ -69,7 +69,8 @@ document.addEventListener('alpine:init', () => {
 
   /** The form that asks Jarvis. It sends without leaving the page and keeps a draft for the session. */
   data('ask', () => ({
-    draft: `ask ${location.pathname}`,
+    // The storage of a tab outlasts a login, and the next one may be that of another account.
+    draft: `ask ${document.documentElement.dataset.who} ${location.pathname}`,
     init() {
       this.$refs.field.value ||= withStorage((storage) => storage.getItem(this.draft)) ?? ''
     },

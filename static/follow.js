@@ -147,11 +147,17 @@
     // The reader has deleted the object of the page, so its list takes its place.
     if (response.status === 404 && hasActed)
       return location.assign(`/${location.pathname.split('/')[1]}`)
-    if (response.redirected) return location.assign(response.url)
+    if (response.redirected) {
+      const isLogin = new URL(response.url).pathname === '/login'
+      if (isLogin && !document.dispatchEvent(new Event('loggedout', { cancelable: true }))) return
+      return location.assign(response.url)
+    }
     // An object that is gone, or that the reader may no longer see, is a state too.
     if (!response.ok && ![403, 404].includes(response.status)) throw new Error(response.statusText)
     const page = new DOMParser().parseFromString(await response.text(), 'text/html')
     const { dataset } = page.documentElement
+    // What was typed here must not become part of the page of another account.
+    if (dataset.who !== root.dataset.who) return location.assign(location.pathname + search)
     isOfOldServer = dataset.version !== version
     if (isOfOldServer || search !== location.search) return
     if (isUnasked && findPointedForm()) return

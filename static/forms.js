@@ -1,4 +1,4 @@
-/** Adds what only a script can do for a form: it is sent once, unsaved text warns, and its page stays where it was. */
+/** Adds what only a script can do for a form: it is sent once, unsaved text warns and outlasts its login, and its page stays where it was. */
 ;(() => {
   /** A form that starts a download, or whose request was cancelled, can be sent again after this time. */
   const BUSY_MS = 10000
@@ -7,6 +7,8 @@
 
   /** @type {Set<HTMLFormElement>} */
   const unsaved = new Set(document.querySelectorAll('form[data-refused][method="post"]'))
+  /** These have any input, also a tick or a choice. */
+  const edited = new Set(unsaved)
   const busy = new Set()
   let isStopping = false
 
@@ -26,8 +28,12 @@
     const form = target.closest?.('form[method="post"]:not(#ask, dialog *)')
     const isText = target.matches?.('textarea, input:not([type]), [type="text"], [type="url"]')
     if (form && isText) unsaved.add(form)
+    if (form && target.type !== 'password') edited.add(form)
   })
-  document.addEventListener('reset', ({ target }) => unsaved.delete(target))
+  document.addEventListener('reset', ({ target }) => {
+    unsaved.delete(target)
+    edited.delete(target)
+  })
 
   /** @param {HTMLFormElement} form */
   const hasText = (form) =>
@@ -70,17 +76,43 @@
     document.getElementById('say').textContent = success.textContent
     setTimeout(() => success.remove(), TOAST_MS)
   }
-  // htmx is silent about a request that gets no answer.
-  document.addEventListener('htmx:error', ({ detail }) => {
-    if (detail.ctx?.request?.method !== 'POST' || detail.ctx.response) return
-    const textContent =
-      'Jarvis does not answer. Look at Activity before you press the button again.'
+  /** @param {(Node | string)[]} words */
+  const showFailure = (...words) => {
     const toast = Object.assign(document.createElement('div'), {
       className: 'toast failed',
       role: 'alert',
     })
-    toast.append(Object.assign(document.createElement('p'), { textContent }))
+    toast.appendChild(document.createElement('p')).append(...words)
     toasts.replaceChildren(toast)
+    return toast
+  }
+  // htmx is silent about a request that gets no answer.
+  document.addEventListener('htmx:error', ({ detail }) => {
+    if (detail.ctx?.request?.method !== 'POST' || detail.ctx.response) return
+    showFailure('Jarvis does not answer. Look at Activity before you press the button again.')
+  })
+
+  /** @type {HTMLElement | undefined} */
+  let loginNotice
+  /** @param {Event} event It would lead to the login, and the server keeps only input that was sent. */
+  const stayWithInput = (event) => {
+    if (![...edited].some((form) => form.isConnected)) return
+    event.preventDefault()
+    const link = { href: '/login', target: '_blank', textContent: 'Log in again in a new tab' }
+    loginNotice ??= showFailure(
+      'Your login has ended, but your input is still here. ',
+      Object.assign(document.createElement('a'), link),
+      ', and then send the form.',
+    )
+  }
+  document.addEventListener('htmx:sse:after:connection', () => {
+    loginNotice?.remove()
+    loginNotice = undefined
+  })
+  document.addEventListener('loggedout', stayWithInput)
+  document.addEventListener('htmx:after:request', (event) => {
+    const { request, response } = event.detail.ctx
+    if (request.method === 'GET' && response?.status === 401) stayWithInput(event)
   })
   toasts?.addEventListener('click', ({ target }) => target.closest('.toast')?.remove())
 })()

@@ -35,7 +35,9 @@
   /** htmx does not retry a first connection that failed. Retries after 1 s, 2 s, 4 s, then every 8 s. */
   const again = () => connectIn(1000 * 2 ** Math.min(3, state.tries++))
 
+  /** forms.js holds a page with input, which then reconnects after the next login. */
   const leave = () => {
+    if (!document.dispatchEvent(new Event('loggedout', { cancelable: true }))) return
     state.leaving = true
     location.assign(`/login?next=${encodeURIComponent(location.pathname + location.search)}`)
   }

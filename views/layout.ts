@@ -149,7 +149,7 @@ const listScripts = (page: Page): string[] => {
 const draw = (content: Page, reloading: Reloading | undefined): Html => {
   const { title, body, around, whole, isLogin, assets = [], live = [], since, onward } = content
   return html`<!doctype html>
-<html lang="en"${around.look ? html` data-mode="${around.look}"` : ''}${around.dense ? html` data-density="dense"` : ''}${around.isSecure ? html` data-secure` : ''} data-now="${around.now}"${around.version ? html` data-version="${around.version}"` : ''}${around.isPosted ? html` data-posted` : ''}${hasFeed(around) ? followingMarks(content) : ''}>
+<html lang="en"${around.look ? html` data-mode="${around.look}"` : ''}${around.dense ? html` data-density="dense"` : ''}${around.isSecure ? html` data-secure` : ''} data-now="${around.now}"${around.who ? html` data-who="${around.who}"` : ''}${around.version ? html` data-version="${around.version}"` : ''}${around.isPosted ? html` data-posted` : ''}${hasFeed(around) ? followingMarks(content) : ''}>
 <head>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">

@@ -7,7 +7,7 @@ import { type LoginClock, type LoginPage, loginPage } from '../../views/account/
 import { neverCompress } from '../compress.ts'
 import type { AppContext } from '../context.ts'
 import { record, recordRefusal } from '../http/audit-log.ts'
-import { dropCookie } from '../http/cookies.ts'
+import { dropCookie, readCookies } from '../http/cookies.ts'
 import { statusOf } from '../http/errors.ts'
 import { maybe, next, noFields, text } from '../http/fields.ts'
 import { known } from '../http/form-errors.ts'
@@ -93,6 +93,7 @@ export const logOut = route(
       record(c, app, 'logout', 'done')
     }
     dropCookie(c, 'session')
+    if (readCookies(c, 'writer').length > 0) dropCookie(c, 'writer')
     return c.redirect(paths.login(), 303)
   },
 )

@@ -59,6 +59,7 @@ export const setSecret = route(
     scope: 'admin',
     person,
     summary: 'Stores a secret, or replaces it.',
+    secrets: ['value'],
     body: () =>
       z.strictObject({ name: text(200).default(''), value: text(LONGEST_SECRET).default('') }),
     response: schemas.done,

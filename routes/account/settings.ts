@@ -117,6 +117,7 @@ export const changePassword = route(
     anyRole: true,
     person: 'Only a person has a password to change.',
     summary: 'Changes the password and ends all other sessions.',
+    secrets: ['current', 'next', 'again'],
     body: () =>
       z.strictObject({
         current: text(LONGEST).default(''),

@@ -9,7 +9,11 @@ import { channelTypes, firstTopics, typeOf } from '../../lib/incidents/alerts/ch
 import { NO_RECIPIENT } from '../../lib/incidents/alerts/channels/telegram.ts'
 import { missingSecretOf } from '../../lib/incidents/alerts/missing-secrets.ts'
 import { PUBLIC_CHANNEL } from '../../lib/incidents/alerts/public-channels.ts'
-import { isSecretOf, secretNameOf } from '../../lib/incidents/alerts/secret-fields.ts'
+import {
+  isSecretOf,
+  secretFieldsOf,
+  secretNameOf,
+} from '../../lib/incidents/alerts/secret-fields.ts'
 import { type AlertTopic, type ChannelSettings, topics } from '../../lib/incidents/alerts/types.ts'
 import { qrCode } from '../../lib/safety/accounts/factors/qr-code.ts'
 import type { ShownPairing } from '../../views/alerts/pairing.ts'
@@ -165,11 +169,14 @@ const inviteIfUnreachable = async (
     () => false,
   )
 
+const SECRETS = channelTypes.flatMap((type) => secretFieldsOf(type).map(({ name }) => name))
+
 export const add = route(
   {
     ...change,
     path: paths.alerts(),
     summary: 'Adds a channel. Critical problems, failures and approvals are sent there at first.',
+    secrets: SECRETS,
     body: () =>
       z.strictObject({ ...schemas.channelFields(), name: text(60).pipe(z.string().trim().min(1)) }),
   },
@@ -203,6 +210,7 @@ export const save = route(
     ...change,
     path: paths.alertChannel(':id'),
     summary: 'Changes a channel. The old recipients are told.',
+    secrets: SECRETS,
     params: id,
     body: () => z.strictObject(schemas.channelFields()),
   },

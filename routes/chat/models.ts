@@ -86,6 +86,7 @@ export const test = route(
     path: paths.modelTest(),
     summary: 'Sends one short request to a model, without connecting it.',
     body: modelForm,
+    secrets: ['key'],
     response: () =>
       z.object({ findings: z.array(z.object({ isGood: z.boolean(), text: z.string() })) }),
   },
@@ -123,6 +124,7 @@ export const connect = route(
     path: paths.modelSettings(),
     summary: 'Connects a model at once, and writes it into the configuration file.',
     body: modelForm,
+    secrets: ['key'],
     response: doneSchema,
     outcomes: { 409: 'The configuration file cannot be changed.' },
   },

@@ -71,12 +71,15 @@ export const showForm = route(
   ({ c, query }, app) => sendPage(c, app, newCheckPage({ ...formFor(app), values: query })),
 )
 
+const SECRETS = ['login', 'headers', 'body']
+
 export const add = route(
   {
     ...change,
     path: paths.services(),
     summary: 'Adds a check.',
     body: checkFields,
+    secrets: SECRETS,
     outcomes: { 409: 'The name is taken.' },
   },
   async ({ c, body, done }, app) => {
@@ -94,6 +97,7 @@ export const save = route(
     params,
     summary: 'Changes a check that was added on the page.',
     body: checkFields,
+    secrets: SECRETS,
     outcomes: { 409: 'The name is taken, or the check is defined in a file.' },
   },
   async ({ c, params: { name }, body, done }, app) => {

@@ -1,4 +1,4 @@
-/** The cookies that prove who somebody is, or that a login has begun (`step`). Their names depend on the scheme. */
+/** The cookies that prove who somebody is, that a login has begun (`step`), or whose input a form holds (`writer`). Their names depend on the scheme. */
 import { deleteCookie, generateCookie, setCookie } from 'hono/cookie'
 import type { HttpClient } from './client.ts'
 import type { Ctx } from './respond.ts'
@@ -8,6 +8,7 @@ const names = {
   wall: 'jv_wall',
   step: 'jv_step',
   service: 'jv_service',
+  writer: 'jv_writer',
 } as const
 export type ProofCookie = keyof typeof names
 
@@ -26,7 +27,7 @@ export const cookieName = (cookie: ProofCookie, { https }: Pick<HttpClient, 'htt
 const namesOf = (cookie: ProofCookie, client: HttpClient): string[] => {
   const name = cookieName(cookie, client)
   const port = /:(\d{1,5})$/.exec(client.host)?.[1] ?? (client.https ? 443 : 80)
-  return cookie === 'session' || cookie === 'wall' ? [name, `${name}_${port}`] : [name]
+  return ['session', 'wall', 'writer'].includes(cookie) ? [name, `${name}_${port}`] : [name]
 }
 
 /** No access for scripts and other sites. `__Host-` needs Secure and the path `/`, also to delete. */

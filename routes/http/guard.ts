@@ -22,7 +22,7 @@ import { createFailures, type Failures } from './errors.ts'
 import { mayDemandHttps, setHeaders } from './headers.ts'
 import { foreignSender, hostRefused, isSafe, isStream } from './origin.ts'
 import type { RefusalLog } from './refusals.ts'
-import { notPerson } from './request.ts'
+import { findReferrer, notPerson } from './request.ts'
 import { type Ctx, formOf } from './respond.ts'
 import { type Route, type RouteAccess, routeOf } from './route.ts'
 import { demandHttps } from './to-https.ts'
@@ -187,14 +187,17 @@ const demandLogin = (c: Ctx, by: CallerIdentity['by'], failures: Failures) => {
   const isPage = formOf(c) === 'html' && (c.req.header('accept') ?? '').includes('text/html')
   // A wall screen has no keyboard, so its page explains how to get a key.
   const isPageVisit = isPage && !isWall(c.req.path)
-  if (by !== 'bearer' && isPageVisit && !isStream(c) && !c.req.header('hx-request')) {
+  const isHtmx = c.req.header('hx-request') !== undefined
+  // A form is not repeated after the login, so it returns to the page that has sent it.
+  const sender = by !== 'bearer' && (isPageVisit || isHtmx) ? findReferrer(c) : undefined
+  if (c.req.method === 'POST') c.set('formAwaitsLogin', sender)
+  if (by !== 'bearer' && isPageVisit && !isStream(c) && !isHtmx) {
     const { pathname, search } = new URL(c.req.url)
-    // A redirect cannot repeat a POST, so only a GET returns to its page after the login.
-    const back = isSafe(c.req.method) && pathname !== paths.hud() ? pathname + search : undefined
-    return c.redirect(paths.login(back), 303)
+    const back = isSafe(c.req.method) ? pathname + search : sender
+    return c.redirect(paths.login(pathname === paths.hud() ? undefined : back), 303)
   }
   c.header('WWW-Authenticate', 'Bearer realm="Jarvis"')
-  if (c.req.header('hx-request')) c.header('HX-Redirect', paths.login())
+  if (isHtmx) c.header('HX-Redirect', paths.login(sender))
   return failures.answer(c, by === 'bearer' ? badToken() : unknownCaller())
 }
 

@@ -72,6 +72,8 @@ export type TaintSource = string | { conversation: number }
 type Outcome<Schema = z.ZodType> = string | { summary: string; response: () => Schema }
 
 type Description = RouteAccess & {
+  /** These fields of its form hold secrets although their names do not say so, and are never kept over a login. */
+  secrets?: readonly string[]
   method: RouteMethod | readonly RouteMethod[]
   /** As Hono writes it: `/terminals/:id/name`. */
   path: string

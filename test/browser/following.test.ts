@@ -76,13 +76,14 @@ const openTabs = async (t: Context, addresses: string[]): Promise<Page[]> => {
   t.browser ??= await openChromium({ args })
   const context = await t.browser.newContext({ viewport: { width: 360, height: 400 } })
   const tabs: Page[] = []
-  let cookie = ''
+  let value = ''
   for (const address of addresses) {
-    if (tabs.length % 4 === 0) cookie = `jv_session=${t.demo.session()}`
+    if (tabs.length % 4 === 0) value = t.demo.session()
+    const port = FIRST_PORT + tabs.length
     const page = await context.newPage()
     t.said.push(listenTo(page))
-    await page.setExtraHTTPHeaders({ cookie })
-    await page.goto(`http://localhost:${FIRST_PORT + tabs.length}${address}`)
+    await context.addCookies([{ name: `jv_session_${port}`, value, url: 'http://localhost' }])
+    await page.goto(`http://localhost:${port}${address}`)
     tabs.push(page)
   }
   await Promise.all(tabs.map(isLive))

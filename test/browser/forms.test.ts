@@ -77,6 +77,30 @@ forms('a button in a row says so when the browser is offline', async (t) => {
   await page.context().setOffline(true)
   await page.locator('form[action="/guests/100/start"] button').first().dispatchEvent('click')
   await page.locator('.toast', { hasText: 'Jarvis does not answer.' }).waitFor()
+  await page.context().setOffline(false)
 })
+
+forms(
+  'input outlasts the end of its login, and is saved only by a press after the next',
+  async (t) => {
+    const { page } = await sitDown(t.browser, t.jarvis, paths.alerts())
+    await isLive(page)
+    await page.fill('#quiet-from', '21:15')
+    await page.fill('#quiet-until', '6:45')
+    const { name, value } = t.jarvis.cookie
+    const headers = { cookie: `${name}=${value}`, origin: t.jarvis.url }
+    await fetch(t.jarvis.url + paths.logout(), { method: 'POST', headers, redirect: 'manual' })
+    await page.getByText('your input is still here').waitFor()
+    await send(page, '.quiet-hours .btn')
+    await page.fill('#password', alice.password)
+    await send(page, '.credentials .btn.primary')
+    await page.getByText('so nothing was sent').waitFor()
+    await isLive(page)
+    assert.is(await page.inputValue('#quiet-from'), '21:15')
+    await send(page, '.quiet-hours .btn')
+    await page.getByText('The quiet hours are changed.').first().waitFor()
+    t.jarvis.cookie = await t.jarvis.logIn()
+  },
+)
 
 forms.run()

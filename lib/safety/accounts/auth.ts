@@ -29,6 +29,7 @@ import { type Random, strongRandom } from './secret.ts'
 import { createSessions, type LoginSessions } from './sessions.ts'
 import { createKeys, type Keys } from './tokens.ts'
 import { createUnconfirmedLogins, type UnconfirmedLogins } from './unconfirmed.ts'
+import { createWriters, type Writers } from './writers.ts'
 
 export { covers, type Scope }
 
@@ -72,6 +73,7 @@ export type Auth = Factors &
     accounts: Accounts
     logins: Logins
     sessions: LoginSessions
+    writers: Writers
     tokens: Keys
     wallKeys: Keys
     welcome: Welcome
@@ -124,6 +126,7 @@ export const createAuth = (options: AuthOptions): Auth => {
     accounts,
     logins,
     sessions,
+    writers: createWriters(db, accounts),
     tokens,
     wallKeys,
     welcome,

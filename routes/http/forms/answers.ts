@@ -4,18 +4,12 @@
  */
 import type { MiddlewareHandler } from 'hono'
 import { minutes } from '../../../lib/base/clock.ts'
-import type { AppError } from '../../../lib/base/errors.ts'
 import { addSuccess } from '../../../views/forms/outcome.ts'
 import type { AppContext, HttpEnv } from '../../context.ts'
 import { findReferrer, isNavigation } from '../request.ts'
 import { type Ctx, sendHtml } from '../respond.ts'
-
-/** `action` is the path to which the form was sent. `typed` is undefined if it was refused before it was read. */
-export type RefusedForm = {
-  action: string
-  error: AppError
-  typed: Map<string, string[]> | undefined
-}
+import { createDrafts } from './drafts.ts'
+import { pickTexts, type RefusedForm } from './refused.ts'
 
 /** `failure` is the error page, for a form whose own page is gone. */
 type Outcome = { success: string } | { refused: RefusedForm; failure: string } | { page: string }
@@ -26,23 +20,9 @@ type Detour = { address: string; origin: string }
 /** A browser follows its redirect at once, even over a slow line. */
 const WAITS_MS = minutes(1)
 const DETOUR_MS = minutes(60)
-/** The largest form selects this many guests. */
-const MOST_VALUES = 2000
 
 const isPage = ({ res }: Ctx): boolean =>
   res.headers.get('content-type')?.startsWith('text/html') === true
-
-/** Files and the person's own password are never filled in again. */
-const pickTexts = (body: Record<string, unknown>): Map<string, string[]> => {
-  const texts = new Map<string, string[]>()
-  const all = Object.entries(body).flatMap(([name, values]) =>
-    [values].flat().map((value) => ({ name, value })),
-  )
-  for (const { name, value } of all.slice(0, MOST_VALUES))
-    if (typeof value === 'string' && name !== 'password')
-      texts.set(name, [...(texts.get(name) ?? []), value])
-  return texts
-}
 
 const findOutcome = async (c: Ctx, origin: string | undefined): Promise<Outcome | undefined> => {
   const [error, success, action] = [c.get('refusal'), c.get('success'), new URL(c.req.url).pathname]
@@ -68,16 +48,24 @@ const drawOutcome = async (c: Ctx, outcome: Outcome): Promise<string> => {
 }
 
 /** It runs outside the guard, whose refusals belong beside their form too. A session has one outcome at most. */
-export const answerForms = ({ clock }: Pick<AppContext, 'clock'>): MiddlewareHandler<HttpEnv> => {
+export const answerForms = (
+  app: Pick<AppContext, 'clock' | 'auth'>,
+): MiddlewareHandler<HttpEnv> => {
+  const drafts = createDrafts(app)
   const outcomes = new Map<string, Outcome & { until: number }>()
   const detours = new Map<string, Detour & { until: number }>()
   return async (c, next) => {
     await next()
-    const [now, session] = [clock.monotonic(), c.get('caller')?.session?.id]
+    const returnsTo = c.get('formAwaitsLogin')
+    if (returnsTo) return drafts.keep(c, returnsTo)
+    const caller = c.get('caller')
+    const [now, session] = [app.clock.monotonic(), caller?.session?.id]
     for (const all of [outcomes, detours])
       for (const [id, { until }] of all) if (until < now) all.delete(id)
-    if (!session || !isNavigation(c)) return
-    const due = c.req.method === 'GET' && isPage(c) && outcomes.get(session)
+    if (!caller || !session || !isNavigation(c)) return
+    const opensPage = c.req.method === 'GET' && isPage(c)
+    const draft = opensPage && drafts.take(c, caller.name, session)
+    const due = opensPage && (draft ? { refused: draft, failure: '' } : outcomes.get(session))
     if (due) {
       outcomes.delete(session)
       c.res = await sendHtml(c, await drawOutcome(c, due), c.res.status as 200)

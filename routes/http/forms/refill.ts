@@ -8,7 +8,7 @@ import {
   reasonToast,
   toSentence,
 } from '../../../views/forms/outcome.ts'
-import type { RefusedForm } from './answers.ts'
+import type { RefusedForm } from './refused.ts'
 import {
   type Element,
   type Form,
@@ -186,12 +186,14 @@ export const refill = (page: string, url: string, refused: RefusedForm): string 
   const form = findForm(all, url, refused)
   if (form && refused.typed) restoreInput(form, refused)
   const homeless = form ? [] : [...(refused.typed?.values() ?? [])].flat().filter(isWorthCopying)
-  for (const text of homeless.slice(0, MOST_RESCUED))
-    insert(
-      (findById('main') ?? findById('toasts'))!,
-      0,
-      readOnlyText('This is what you have typed.', text),
-    )
+  const copies = [
+    ...homeless.map((text) => readOnlyText('This is what you have typed.', text)),
+    ...(refused.masked ?? []).map((text) =>
+      readOnlyText('This is what you have typed, without its secrets.', text),
+    ),
+  ]
+  for (const copy of copies.slice(0, MOST_RESCUED))
+    insert((findById('main') ?? findById('toasts'))!, 0, copy)
   const isInForm = form && canShowReasons(form)
   // Live updates leave such a form alone, and leaving it asks first.
   if (isInForm) setAttribute(form.element, 'data-refused', true)
