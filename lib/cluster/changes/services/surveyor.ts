@@ -349,15 +349,14 @@ export const createSurveyor = (options: SurveyorOptions): Surveyor => {
     const working = known.services
       .filter((one) => isWorking(one, inside))
       .map((service) => ({ service, isProved: !isUnproved(service) }))
-    void enqueue(`data of ${key}`, () =>
-      recordData({ ssh, machine }, options, known, working, inside.at).catch((error) => {
+    void enqueue(`data of ${key}`, async () => {
+      await recordData({ ssh, machine }, options, known, working, inside.at).catch((error) => {
         state.dataNotedAt = inside.at - RENEWS_MS + RETRIES_MS
         options.log.debug('changes: the data was not noted', { key, reason: messageOf(error) })
-      }),
-    ).then(() => {
+      })
       data.forget(key)
       // A moved folder may have been deleted since, and is then no longer a way back.
-      if (data.listLacking(key).some(({ moves }) => moves[0])) return data.compareAgain(machine)
+      if (data.listLacking(key).some(({ moves }) => moves[0])) void data.compareAgain(machine)
     })
   }
 
