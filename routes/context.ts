@@ -110,6 +110,8 @@ export type HttpEnv = {
     mayKeep?: boolean
     caller?: Caller | undefined
     client: HttpClient
+    /** The page of this site from which the request has come. */
+    referrer?: string | undefined
     requestId: string
     nonce: string
     /** The revision of the states when the request began. */

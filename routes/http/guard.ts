@@ -22,7 +22,7 @@ import { createFailures, type Failures } from './errors.ts'
 import { mayDemandHttps, setHeaders } from './headers.ts'
 import { foreignSender, hostRefused, isSafe, isStream } from './origin.ts'
 import type { RefusalLog } from './refusals.ts'
-import { findReferrer, notPerson } from './request.ts'
+import { notPerson, readReferrer } from './request.ts'
 import { type Ctx, formOf } from './respond.ts'
 import { type Route, type RouteAccess, routeOf } from './route.ts'
 import { demandHttps } from './to-https.ts'
@@ -85,6 +85,7 @@ export const guard = (app: AppContext, options: GuardOptions = {}): MiddlewareHa
     const requestId = randomBytes(8).toString('hex')
     const route = routeOf(c)
     c.set('client', client)
+    c.set('referrer', readReferrer(c, app.config.server.url))
     c.set('requestId', requestId)
     c.set('nonce', randomBytes(16).toString('base64url'))
     // Caught here, because an error of the database must not leave without the headers below.
@@ -189,7 +190,7 @@ const demandLogin = (c: Ctx, by: CallerIdentity['by'], failures: Failures) => {
   const isPageVisit = isPage && !isWall(c.req.path)
   const isHtmx = c.req.header('hx-request') !== undefined
   // A form is not repeated after the login, so it returns to the page that has sent it.
-  const sender = by !== 'bearer' && (isPageVisit || isHtmx) ? findReferrer(c) : undefined
+  const sender = by !== 'bearer' && (isPageVisit || isHtmx) ? c.get('referrer') : undefined
   if (c.req.method === 'POST') c.set('formAwaitsLogin', sender)
   if (by !== 'bearer' && isPageVisit && !isStream(c) && !isHtmx) {
     const { pathname, search } = new URL(c.req.url)

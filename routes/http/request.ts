@@ -4,6 +4,7 @@ import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Caller } from '../../lib/safety/accounts/auth.ts'
 import { unconfirmedLogin } from '../../lib/safety/accounts/login.ts'
+import { isOwnOrigin } from './origin.ts'
 import type { Ctx } from './respond.ts'
 import { safeNext } from './safe-redirect.ts'
 
@@ -39,21 +40,21 @@ export const isPerson = (c: Ctx): boolean => c.get('caller')?.kind === 'person'
 /** An id of the database in a URL; 0, which no row has, if it is not a number. */
 export const idFrom = (text = ''): number => (/^\d{1,15}$/.test(text) ? Number(text) : 0)
 
-/** The page of this site from which a request has come. */
-export const findReferrer = (c: Ctx): string | undefined => {
+/** `url` is the address of Jarvis, which a proxy may not pass on whole. */
+export const readReferrer = (c: Ctx, url: string | undefined): string | undefined => {
   const referer = c.req.header('referer')
-  if (referer === undefined || !URL.canParse(referer)) return undefined
-  const { host, pathname, search } = new URL(referer)
-  return host === c.get('client').host ? safeNext(pathname + search) : undefined
+  if (referer === undefined || !isOwnOrigin(referer, c.get('client'), url)) return undefined
+  const { pathname, search } = new URL(referer)
+  return safeNext(pathname + search)
 }
 
 /** A form that leads to another page needs no line of success, because that page shows its result. */
 export const leadsBack = (c: Ctx, next: string): boolean =>
-  findReferrer(c)?.split('?')[0] === next.split(/[?#]/)[0]
+  c.get('referrer')?.split('?')[0] === next.split(/[?#]/)[0]
 
 /** The page that sent a form: by its field `next`, else by the Referer; pages of this site only. */
 export const backTo = (c: Ctx, next: string | undefined): string =>
-  (next === undefined ? findReferrer(c) : safeNext(next)) ?? paths.hud()
+  (next === undefined ? c.get('referrer') : safeNext(next)) ?? paths.hud()
 
 /** Over plain http, browsers send no Sec-Fetch headers; only navigations offer the upgrade. */
 export const isNavigation = ({ req }: Ctx) =>

@@ -6,7 +6,7 @@ import type { MiddlewareHandler } from 'hono'
 import { minutes } from '../../../lib/base/clock.ts'
 import { addSuccess } from '../../../views/forms/outcome.ts'
 import type { AppContext, HttpEnv } from '../../context.ts'
-import { findReferrer, isNavigation } from '../request.ts'
+import { isNavigation } from '../request.ts'
 import { type Ctx, sendHtml } from '../respond.ts'
 import { createDrafts } from './drafts.ts'
 import { pickTexts, type RefusedForm } from './refused.ts'
@@ -71,7 +71,7 @@ export const answerForms = (
       c.res = await sendHtml(c, await drawOutcome(c, due), c.res.status as 200)
       return c.res.headers.set('Cache-Control', 'no-store, no-transform')
     }
-    const [referrer, detour] = [findReferrer(c), detours.get(session)]
+    const [referrer, detour] = [c.get('referrer'), detours.get(session)]
     const origin = detour && detour.address === referrer ? detour.origin : referrer
     const outcome = await findOutcome(c, origin)
     if (!outcome) {

@@ -185,9 +185,14 @@ export const refill = (page: string, url: string, refused: RefusedForm): string 
   if (!findById('toasts')) return page
   const form = findForm(all, url, refused)
   if (form && refused.typed) restoreInput(form, refused)
-  const homeless = form ? [] : [...(refused.typed?.values() ?? [])].flat().filter(isWorthCopying)
+  const homeless = [...((!form && refused.typed) || [])].flatMap(([name, texts]) =>
+    texts.filter(isWorthCopying).map((text) => ({ name, text })),
+  )
+  // A hidden field may hold the text as it was before the edit.
+  const label = (name: string): string =>
+    homeless.length > 1 ? `The form has sent this as “${name}”.` : 'This is what you have typed.'
   const copies = [
-    ...homeless.map((text) => readOnlyText('This is what you have typed.', text)),
+    ...homeless.map(({ name, text }) => readOnlyText(label(name), text)),
     ...(refused.masked ?? []).map((text) =>
       readOnlyText('This is what you have typed, without its secrets.', text),
     ),

@@ -169,4 +169,15 @@ test('a text whose page is gone can still be copied', async ({ jarvis }) => {
   )
 })
 
+test('a refusal returns to its form behind a proxy that drops the port', async () => {
+  const url = 'http://localhost:8443'
+  const jarvis = await openTestJarvis({ server: { url } })
+  const page = await jarvis
+    .visit()
+    .post(`${url}/settings/alerts`, '/settings/alerts/quiet-hours', { from: 'late', until: '7' })
+  await jarvis.close()
+  assert.equal([page.url.pathname, page.isPosted], ['/settings/alerts', false])
+  assert.match(page.html, 'value="late"')
+})
+
 test.run()
