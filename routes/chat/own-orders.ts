@@ -9,13 +9,21 @@ import type { Requester } from '../../lib/base/requester.ts'
 import { covers, type Scope } from '../../lib/safety/accounts/auth.ts'
 import { auditDetailsOf } from '../checks/audit-details.ts'
 import type { RouteServices } from '../context.ts'
-import { findScope } from '../incidents/left-alone.ts'
+import { findScope, type MuteScope, readLeaveAlone } from '../incidents/left-alone.ts'
 import { setMute, storedKey } from '../incidents/mute.ts'
 import { labelOfKey } from './lookups/by-key.ts'
 
 type App = Pick<
   RouteServices,
-  'incidents' | 'checks' | 'clock' | 'config' | 'auditLog' | 'cluster' | 'bus' | 'applications'
+  | 'incidents'
+  | 'checks'
+  | 'clock'
+  | 'config'
+  | 'auditLog'
+  | 'cluster'
+  | 'bus'
+  | 'applications'
+  | 'presence'
 >
 type Perform = (by: Requester) => string
 
@@ -33,6 +41,14 @@ const nameObject = ({ applications, cluster }: App, key: string): string => {
   return application ? plainText(application.name) : labelOfKey(cluster.snapshot(), key)
 }
 
+/** The mute of its guest or node still silences an application whose own has ended. */
+const listHolds = (app: App, objects: readonly string[], by: Requester): string[] =>
+  app.applications
+    .list()
+    .filter(({ id }) => objects.includes(keyOf('application', id)))
+    .flatMap((application) => readLeaveAlone(app, by, { application }).inForce)
+    .map(({ text }) => plainText(text))
+
 const mute = (app: App, { tool, args, timing }: OrderCall, by: Requester): string => {
   const objects = args.objects as string[]
   const incident = typeof args.incident === 'number' ? app.incidents.find(args.incident) : undefined
@@ -41,13 +57,13 @@ const mute = (app: App, { tool, args, timing }: OrderCall, by: Requester): strin
     ? `incident ${incident.id}`
     : joinNames(objects.map((key) => nameObject(app, key)))
   const ms = tool === 'unmute' ? 0 : timing?.kind === 'for' ? timing.ms : USUAL_MUTE_MS
-  const lastsLonger = ({ object }: { object: string }): boolean =>
+  const lastsLonger = ({ object, kind }: MuteScope): boolean =>
     app.incidents.mutes
       .list()
       .some(
         (one) =>
           one.object === storedKey(app, object) &&
-          !one.kind &&
+          (!one.kind || one.kind === kind) &&
           !one.repeats &&
           (one.until ?? Infinity) > app.clock.now() + ms,
       )
@@ -60,9 +76,11 @@ const mute = (app: App, { tool, args, timing }: OrderCall, by: Requester): strin
   if (ms > 0)
     return `I have muted ${names}${reach} until ${dateTime(app.clock.now() + ms, app.config.timeZone).slice(0, 16)}.`
   const freed = objects.filter((_, at) => ended[at]).map((key) => nameObject(app, key))
-  return ended.includes(true)
+  const holds = listHolds(app, objects, by)
+  const answer = ended.includes(true)
     ? `I have ended the mute of ${joinNames(freed)}.`
-    : `Nothing was changed: there is no mute of ${names}.`
+    : `Nothing was changed${holds.length > 0 ? '' : `: there is no mute of ${names}`}.`
+  return [answer, ...holds].join(' ')
 }
 
 const pause = (

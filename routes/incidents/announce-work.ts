@@ -3,7 +3,10 @@ import { keyOf } from '../../lib/base/keys.ts'
 import { type GuestWork, workText } from '../../views/incidents/work.ts'
 import type { RouteServices } from '../context.ts'
 
-export const readWork = ({ presence }: RouteServices, vmid: string): GuestWork => ({
+export const readWork = (
+  { presence }: Pick<RouteServices, 'presence'>,
+  vmid: string,
+): GuestWork => ({
   vmid,
   announced: presence.announcements.of(keyOf('guest', vmid)),
 })

@@ -19,7 +19,10 @@ import { workText } from '../../views/incidents/work.ts'
 import type { RouteServices } from '../context.ts'
 import { readWork } from './announce-work.ts'
 
-type App = RouteServices
+type App = Pick<
+  RouteServices,
+  'applications' | 'checks' | 'clock' | 'cluster' | 'config' | 'incidents' | 'presence'
+>
 
 /** `object` is the key of a guest, node, storage or check. */
 export type MuteSubject =

@@ -16,7 +16,7 @@ export const storedKey = (
   object: string,
 ): string => (isKeyOf('check', object) ? maintenanceOf(app, parseKey(object).ref).object : object)
 
-/** Replaces earlier mutes, and returns whether there were any. With `ms` 0 it only ends them. */
+/** Replaces earlier mutes of that scope, and returns whether there were any. With `ms` 0 it ends them, and the narrower ones too. */
 export const setMute = (
   app: App,
   { object: key, ...scope }: MuteScope,
@@ -26,10 +26,8 @@ export const setMute = (
   const object = storedKey(app, key)
   const old = mutes
     .list()
-    .filter(
-      (mute) =>
-        mute.object === object && !mute.repeats && (!scope.kind || mute.kind === scope.kind),
-    )
+    .filter((mute) => mute.object === object && !mute.repeats)
+    .filter(({ kind }) => kind === scope.kind || (ms === 0 && !scope.kind))
   const until = app.clock.now() + ms
   const after = ms > 0 ? mutes.add({ ...scope, object, until, reason, madeBy: by.name }) : undefined
   for (const { id } of old) mutes.remove(id)

@@ -50,6 +50,19 @@ test('a typed mute of an application has the scope of its page, and can be ended
   assert.equal(listMuted(), [])
 })
 
+test('a typed mute keeps a narrower one, and its end names what still silences the application', async () => {
+  const { stage, ask } = await openOutage()
+  const browser = { ...desk, session: { id: 'browser' } }
+  const { mutes } = stage.incidents
+  mutes.add({ object: 'guest/303', kind: 'guest.stopped', reason: 'known', madeBy: 'alice' })
+  await ask('leave 303 alone', browser)
+  assert.equal(mutes.list().length, 2)
+  assert.match(
+    said(await ask('unmute mosquitto', browser)),
+    /Nothing was changed\. Jarvis leaves the guest homeassistant alone until .*, as \w+ asked\./,
+  )
+})
+
 test('the name that a guest shares with its application mutes that application alone', async () => {
   const { stage, ask } = await openOutage()
   await stage.sites.home.insides.look('guest/302')
