@@ -169,7 +169,12 @@ const isUsed = (one: FileDifference, inquiry: DifferenceInquiry): boolean => {
   if (one.movedTo && inquiry.isInData?.(one) && !inquiry.isInData({ ...one, path: one.movedTo }))
     return true
   const isOfPackage = [...packages, ...libraries, ...mapped].includes(one.package ?? '')
-  if (isOfPackage && (one.how !== 'deleted' || mayLackCode(inquiry))) return true
+  const mayExplain =
+    keepsOut(one) ||
+    one.how === 'moved' ||
+    mayLackCode(inquiry) ||
+    (one.how !== 'deleted' && inquiry.flaw?.kind === 'damaged-data')
+  if (isOfPackage && mayExplain) return true
   const places = [...roots.map(({ path }) => path), ...Object.keys(program?.places ?? {})]
   return places.some((place) => isBelow(one.path, place) || isBelow(place, one.path))
 }

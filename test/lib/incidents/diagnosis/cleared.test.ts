@@ -129,6 +129,12 @@ test('damaged code is offered although its error reads like damaged data, but is
     assert.equal(list({ differences: [innocent] }), [], innocent.path)
 })
 
+test('an edited file of a package does not explain a denied access', () => {
+  const differences = [{ ...differ('changed', '/usr/share/jre/index.html'), package: 'jre' }]
+  const lines = ['Cannot open /mnt/share/x: Permission denied']
+  assert.equal(list({ differences, lines, flaw: 'denied' }), [])
+})
+
 test('a difference is cleared only by its own revert, in this outage, that is known not to have helped', () => {
   const after = (...jobs): string[] => list({ ...closed(false), jobs })
   assert.equal(after(vain([LOG])), [])
