@@ -92,23 +92,28 @@
     showFailure('Jarvis does not answer. Look at Activity before you press the button again.')
   })
 
+  /** @param {HTMLFormElement} form A copy of it is reset to what the server has sent. */
+  const hasInput = (form) => {
+    const fresh = form.cloneNode(true)
+    HTMLFormElement.prototype.reset.call(fresh)
+    const [now, before] = [form, fresh].map((one) => `${new URLSearchParams(new FormData(one))}`)
+    return form.isConnected && (form.dataset.refused === '' || now !== before)
+  }
   /** @type {HTMLElement | undefined} */
   let loginNotice
   /** @param {Event} event It would lead to the login, and the server keeps only input that was sent. */
   const stayWithInput = (event) => {
-    if (![...edited].some((form) => form.isConnected)) return
+    if (![...edited].some(hasInput)) return
     event.preventDefault()
+    if (loginNotice?.isConnected) return
     const link = { href: '/login', target: '_blank', textContent: 'Log in again in a new tab' }
-    loginNotice ??= showFailure(
+    loginNotice = showFailure(
       'Your login has ended, but your input is still here. ',
       Object.assign(document.createElement('a'), link),
       ', and then send the form.',
     )
   }
-  document.addEventListener('htmx:sse:after:connection', () => {
-    loginNotice?.remove()
-    loginNotice = undefined
-  })
+  document.addEventListener('htmx:sse:after:connection', () => loginNotice?.remove())
   document.addEventListener('loggedout', stayWithInput)
   document.addEventListener('htmx:after:request', (event) => {
     const { request, response } = event.detail.ctx
