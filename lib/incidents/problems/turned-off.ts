@@ -56,8 +56,8 @@ const findShutdownOfGuest = (guest: GuestState, { snapshot, ends }: Scene): numb
 }
 
 /**
- * Returns when the machine began to go off on purpose (ms). A reboot, and the stop that a repair or an update needs,
- * do not count, because their service is meant to be there.
+ * Returns when the machine began to go off on purpose (ms). The reboot of a guest, and the stop that a repair or an
+ * update needs, do not count, because their service is meant to be there.
  */
 export const findOffSince = (
   watch: SiteWatch,

@@ -128,7 +128,7 @@ export const findLosses = (
 
 /**
  * Only files or a folder of the former time prove that, because new data grows to any size. A service saves once more
- * when it stops, so what returns may be newer than the record. Each folder needs its own proof.
+ * when it stops, so what returns may be newer than the record. Each folder and each database needs its own proof.
  */
 const hasReturned = (
   { files, replacedAt = 0, remade = '', formerBornAt }: LostPlace,
@@ -146,8 +146,12 @@ const hasReturned = (
     return isInFormerFolder(path) || (is.writtenAt >= was.writtenAt && isFormerWrite(is.writtenAt))
   }
   const paths = Object.keys(files)
-  const folders = groupBy(paths, (path) => (isInFormerFolder(path) ? remade : dirname(path)))
-  return paths.length > 0 && [...folders.values()].every((some) => some.some(isBack))
+  const findPart = (path: string): string =>
+    isInFormerFolder(path) ? remade : files[path]!.content?.schema ? path : dirname(path)
+  // A restore of the whole disk brings back all parts at once, but none that is newer than its backup.
+  const isRestored = replacedAt > 0 && (present.births[SYSTEM_FOLDER] ?? 0) > replacedAt
+  const parts = isRestored ? [] : [...groupBy(paths, findPart).values()]
+  return [paths, ...parts].every((some) => some.some(isBack))
 }
 
 const dateReplacement = (
@@ -257,7 +261,21 @@ export const followMissing = (
       .map(({ at, ...one }) => one),
     isReported: record.missing?.isReported,
   }
-  return { missing: found ?? known, emptied: [...losses.keys()] }
+  // A folder for scratch files may have been empty at the time of the record.
+  const again = (record.emptied ?? []).filter((one) => (present.births[one] ?? 0) > record.now)
+  return { missing: found ?? known, emptied: [...new Set([...losses.keys(), ...again])] }
+}
+
+/** The owner has found all well. So a subfolder that its service has made anew, and nobody has restored, may be for scratch files. */
+export const acceptMissing = ({ missing, ...record }: DataRecord): DataRecord => {
+  const lost = listLostPlaces(missing)
+  const scratch = lost
+    .filter(({ place }) => !record.places.includes(place))
+    .filter(({ place, replacedAt = 0 }) => (record.births?.[place] ?? Infinity) <= replacedAt)
+    .map(({ place }) => place)
+  return scratch.length > 0
+    ? { ...record, emptied: [...(record.emptied ?? []), ...scratch] }
+    : record
 }
 
 /**

@@ -7,7 +7,7 @@ import type { FileDifference } from '../baseline/types.ts'
 import type { ServiceState, Survey } from '../services/types.ts'
 import type { VersionStore } from '../version-store.ts'
 import { dropBelow } from './listing.ts'
-import { isUnlisted, listLostPlaces, SEEN_LATE_MS } from './missing.ts'
+import { acceptMissing, isUnlisted, listLostPlaces, SEEN_LATE_MS } from './missing.ts'
 import { pickMoves } from './moves.ts'
 import { compareWithRecord, isAcceptedSince } from './recorder.ts'
 import type { DataRecord, DataRecords, MovedFolder } from './types.ts'
@@ -202,15 +202,15 @@ export const createDataProof = ({
       return lacking.get(key)!
     },
     accept: (key, service) =>
-      update(key, service, ({ missing, ...record }) =>
+      update(key, service, (record) => {
+        const { at, missing } = record
         // A record from before the loss would lead to the same finding again.
-        missing && record.at < missing.at
-          ? dropBelow(
-              record,
-              listLostPlaces(missing).map(({ place }) => place),
-            )
-          : record,
-      ),
+        const stale = missing && at < missing.at ? listLostPlaces(missing) : []
+        return dropBelow(
+          acceptMissing(record),
+          stale.map(({ place }) => place),
+        )
+      }),
     forget(key) {
       lacking.delete(key)
       withData.delete(key)

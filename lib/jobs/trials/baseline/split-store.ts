@@ -1,12 +1,10 @@
 /** Keeps a moved part of a database from replacing what its server has written in the old place since. */
-import { isBelow } from '../../../base/sanitize.ts'
-import { listLasting } from '../../../cluster/changes/data/compare.ts'
-import type { DataRecord } from '../../../cluster/changes/data/types.ts'
+import { isPartOfDatabase } from '../../../cluster/changes/data/moves.ts'
 import { guestScript, machineKey } from '../../../cluster/machine.ts'
 import { PRELUDE, runScript } from '../run.ts'
 import type { InGuest } from '../types.ts'
 
-type Group = { how: string; path: string }
+type Group = { how: string; path: string; movedTo?: string | undefined }
 
 /** `require_unwritten FOLDER` refuses if the old place of that folder holds a file. */
 export const REQUIRE_UNWRITTEN = `require_unwritten() { [ -z "$(find "$1" -xdev -type f | head -n 1)" ] || refuse split-store "$1"; }`
@@ -20,20 +18,13 @@ grep -qxF -- "$1" "$2/moved" || require_unwritten "$1"
 echo end`,
 )
 
-/** A store that was moved as a whole is complete in itself, whatever has begun in its place. */
-const isPartOf = ({ hasServer, places, files }: DataRecord, folder: string): boolean =>
-  hasServer === true &&
-  places.some(
-    (place) =>
-      isBelow(folder, place) &&
-      listLasting(files).some((path) => isBelow(path, place) && !isBelow(path, folder)),
-  )
-
 export const listStoreParts = ({ site, guest }: InGuest, groups: readonly Group[]): string[] => {
-  const moved = groups.filter(({ how }) => how === 'moved').map(({ path }) => path)
+  const moved = groups.filter(({ how }) => how === 'moved')
   if (moved.length === 0) return []
   const records = Object.values(site.changes.versions.dataOf(machineKey(guest.ref))).flat()
-  return moved.filter((path) => records.some((record) => isPartOf(record, path)))
+  return moved
+    .filter((move) => records.some((record) => isPartOfDatabase(record, move)))
+    .map(({ path }) => path)
 }
 
 /** PostgreSQL makes a missing folder again, moves its latest writes from its log to there, and then discards that log. */

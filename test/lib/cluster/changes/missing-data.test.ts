@@ -64,15 +64,16 @@ const openShop = async () => {
       .listLacking(key)
       .flatMap(({ places, isUnlisted }) => [...places, ...(isUnlisted ? ['unlisted'] : [])])
   /** `meanwhile` happens while the service is down. */
-  const fail = async (meanwhile = () => {}) => {
+  const fail = async (meanwhile = () => {}, isComparedFirst = false) => {
     const since = pass(minutes(10))
     meanwhile()
-    await start()
+    if (!isComparedFirst) await start()
     const recovery = { machine, services: [service.name], since, backSince: now }
     while (!proof.hasCompared(recovery)) {
       await work
       pass(seconds(30))
     }
+    if (isComparedFirst) await start()
     return listLacking()
   }
   const empty = (place) => {
@@ -284,11 +285,14 @@ test('an older folder that takes the place of the lost one does not bring its da
   assert.equal([20, 50].map(isBack), [false, true])
 })
 
-test('only the whole folder of a database server can go back', () => {
-  const missing = { place: '/srv/db', files: { '/srv/db/shop/rows': {} } }
+test('only the whole store of a database server can go back', () => {
+  const file = toFile('rows', 900, 1)
+  const missing = { place: '/srv', files: { '/srv/db/shop/rows': file } }
+  const files = { ...missing.files, '/srv/db/log': file, '/srv/old/rows': file }
   const isPart = (path, hasServer) =>
-    pickMoves([{ path, movedTo: '/old', lacking: 0 }], missing, {
-      places: ['/srv/db'],
+    pickMoves([{ path, movedTo: '/srv/old', lacking: 0 }], missing, {
+      places: ['/srv'],
+      files,
       hasServer,
     })[0].isPartOfDatabase
   assert.equal(
@@ -296,5 +300,46 @@ test('only the whole folder of a database server can go back', () => {
     [true, undefined, undefined],
   )
 })
+
+test('a file beside a database does not prove its return, unless the whole disk was restored', () => {
+  const settings = { '/srv/settings': toFile('settings', 900, 1) }
+  const content = { schema: [1, 1], ends: ['a', 'b'] }
+  const files = { ...settings, '/srv/db': toFile('db', 900, 1, { content }) }
+  const record = {
+    now: 650,
+    places: [],
+    files: {},
+    missing: { place: '/srv', files, replacedAt: 600, isReported: true },
+  }
+  const isBack = (some, systemBornAt) => {
+    const present = { ...some, '/srv/db': toFile('db', 900, 700) }
+    const births = { '/etc': systemBornAt }
+    return !followMissing(record, { now: 800, files: present, folders: {}, births }, [], 0).missing
+  }
+  assert.equal([isBack(settings, 1), isBack(settings, 700), isBack({}, 700)], [false, true, false])
+})
+
+for (const isComparedFirst of [false, true])
+  test(`a subfolder that each start makes anew is dismissed only once, ${isComparedFirst ? 'before' : 'after'} the new record`, async () => {
+    const shop = await openShop()
+    const large = `entry 81a4 5 90000 1 1 1 ${INDEX}/large`
+    const remake = (withFile = true) => {
+      const at = shop.pass(seconds(5)) / 1000
+      const [folder, file] = [
+        `entry 41ed 2 4096 ${at} ${at} ${at}`,
+        `entry 81a4 ${at} 90 ${at} ${at} ${at}`,
+      ]
+      const work = [`${folder} ${INDEX}/work`, ...(withFile ? [`${file} ${INDEX}/work/a`] : [])]
+      shop.disk[INDEX] = [...shop.whole(INDEX), large, ...work]
+    }
+    remake()
+    await shop.start()
+    const told = []
+    for (const withFile of [true, false, true, true]) {
+      told.push(await shop.fail(() => remake(withFile), isComparedFirst))
+      shop.dismiss()
+    }
+    assert.equal(told, [[`${INDEX}/work`], [], [], []])
+  })
 
 test.run()
