@@ -38,7 +38,7 @@ export type ClusterReads = {
     Proxmox['nodes'],
     'status' | 'rrd' | 'services' | 'disks' | 'tasks' | 'storageContent' | 'storageRrd'
   >
-  guests: Pick<Proxmox['guests'], 'config' | 'interfaces' | 'snapshots' | 'rrd'>
+  guests: Pick<Proxmox['guests'], 'config' | 'pending' | 'interfaces' | 'snapshots' | 'rrd'>
   tasks: Pick<Proxmox['tasks'], 'status' | 'log'>
 }
 

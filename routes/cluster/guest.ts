@@ -120,6 +120,7 @@ export const showGuest = route(
           ? proposalsOf(app, [guest]).slice(0, MOST_PROPOSALS)
           : undefined,
       config: asked.config,
+      pending: asked.pending.error ? undefined : asked.pending.value,
       changes: withDifferences({ changes: listChanges(app, guest) }, app, caller, subject),
       edit:
         caller.scope === 'view' || guest.template || asked.config.error
@@ -239,6 +240,8 @@ export const actionsFor = (app: AppContext, guest: GuestState, caller: Caller) =
 const protectedNow = (app: AppContext) => (id: string) =>
   protectedObjectOf(app, { kind: 'guest', id }) !== undefined
 
+const NONE_PENDING: Got<string[]> = { value: [] }
+
 /** Skips requests to a node that is off, because they would only time out. */
 const ask = async (
   c: Ctx,
@@ -259,17 +262,19 @@ const ask = async (
     )
   if (why !== undefined) {
     const not = notAsked(why)
-    return { config: not, addresses: not, snapshots: not, samples: not, backups: await backups }
+    const unread = { config: not, pending: not, addresses: not, snapshots: not, samples: not }
+    return { ...unread, backups: await backups }
   }
-  const [config, addresses, snapshots, samples] = await Promise.all([
+  const [config, pending, addresses, snapshots, samples] = await Promise.all([
     read((o) => guests.config(ref, o)),
+    guest.condition === 'stopped' ? NONE_PENDING : read((o) => guests.pending(ref, o)),
     guest.condition === 'running'
       ? app.live.reuse(c, 'addresses', () => readSlow((o) => guests.interfaces(ref, o)))
       : { value: [] },
     read((o) => guests.snapshots(ref, o)),
     read((o) => guests.rrd(ref, range, o)),
   ])
-  return { config, addresses, snapshots, samples, backups: await backups }
+  return { config, pending, addresses, snapshots, samples, backups: await backups }
 }
 
 const whyNotAsked = (

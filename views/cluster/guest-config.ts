@@ -19,12 +19,23 @@ const MIB = 1024 ** 2
 const LONGEST = 80
 const LONGEST_NOTES = 1000
 
-/** Names and values in the order of the page, safe to show. */
-export const configPairs = (kind: GuestKind, config: Config): [string, string][] => {
+const CORE_KEYS = ['cores', 'sockets', 'cpulimit']
+const MEMORY_KEYS = ['memory', 'swap', 'balloon']
+
+/** Names and values in the order of the page, safe to show. Proxmox gives the new value of a `pending` key. */
+export const configPairs = (
+  kind: GuestKind,
+  config: Config,
+  pending: readonly string[] = [],
+): [string, string][] => {
   const { all } = config
+  const mark = (value: string, keys: readonly string[]): string =>
+    keys.some((key) => pending.includes(key)) ? `${value} (pending until its next start)` : value
+  // The key meta holds no setting of the owner.
+  const others = pending.filter((key) => ![...CORE_KEYS, ...MEMORY_KEYS, 'meta'].includes(key))
   const rows: [string, string | undefined][] = [
-    ['Cores', coresOf(all)],
-    ['Memory', memoryOf(all)],
+    ['Cores', mark(coresOf(all), CORE_KEYS)],
+    ['Memory', mark(memoryOf(all), MEMORY_KEYS)],
     ...disksOf(all),
     ...netsOf(all),
     ...(kind === 'lxc'
@@ -40,6 +51,7 @@ export const configPairs = (kind: GuestKind, config: Config): [string, string][]
     ['Start at boot', config.onboot ? withOrder(all.startup) : 'no'],
     ['Protection', config.protection ? 'on: Proxmox refuses to delete it or its disks' : undefined],
     ['Tags', config.tags.join(', ') || undefined],
+    ['Pending', others.length > 0 ? `${others.join(', ')}, until its next start` : undefined],
     ['Notes', withoutTags(config.description) || undefined],
   ]
   return rows.flatMap(([what, is]) =>

@@ -38,7 +38,7 @@ export const guestText = (m: GuestPage): string => {
     ...insideBlocks(m.inside),
     ...usageBlocks(m.usage),
     block('Actions', { value: m.actions }, actionLines),
-    block('Settings', m.config, (config) => pairLines(configPairs(g.kind, config))),
+    block('Settings', m.config, (config) => pairLines(configPairs(g.kind, config, m.pending))),
     block('Snapshots', m.snapshots, (list) =>
       list.length === 0
         ? ['  None.']
@@ -77,6 +77,7 @@ export const guestPageJson = (m: GuestPage) => ({
   protected: guardedJson(m.protectedObject),
   inside: insideJson(m.inside),
   config: gotJson(m.config, (config) => config.all),
+  pending: m.pending ?? null,
   addresses: gotJson(m.addresses, (list) =>
     list.map((n) => ({ name: n.name, mac: n.mac ?? null, addresses: n.addresses })),
   ),

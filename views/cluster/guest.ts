@@ -88,6 +88,8 @@ export type GuestPage = {
   /** For admins only. */
   proposals?: readonly CheckProposal[] | undefined
   config: Got<GuestConfig>
+  /** The keys of `config` that are not in effect yet; undefined = not known. */
+  pending?: readonly string[] | undefined
   addresses: Got<NetworkAddress[]>
   snapshots: Got<Snapshot[]>
   backups: Got<GuestBackupRow[]>
@@ -295,7 +297,7 @@ const settingsPanel = (m: GuestPage) =>
     title: 'Settings',
     now: m.now,
     body: (config) => {
-      const rows: HeaderFact[] = configPairs(m.guest.kind, config)
+      const rows: HeaderFact[] = configPairs(m.guest.kind, config, m.pending)
       // The addresses arrive later, and must not replace what is being typed into the form.
       return html`<div id="configuration">${pairs([...rows, ...addressPair(m)])}</div>${m.edit ? html`${foldedEditForm(m.edit)}${pointToProxmox(m)}` : ''}`
     },
