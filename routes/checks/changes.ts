@@ -194,7 +194,11 @@ export const remove = route(
     outcomes: { 409: 'The check is defined in a file.' },
   },
   ({ c, params: { name }, done }, app) => {
-    if (app.checks.find(name).check.origin === 'added') audit(c, app, 'remove', name)
+    const { check } = app.checks.find(name)
+    if (check.origin === 'added') {
+      audit(c, app, 'remove', name)
+      app.applications.forgetCheck(check.name)
+    }
     app.checks.remove(name)
     return done(paths.services(), {
       json: () => ({ names: [name] }),

@@ -21,6 +21,7 @@ const listRemoved = (app: AppContext, { object, outage }: Incident): Application
 export const retireCheck = (c: Ctx, app: AppContext, check: Check): void => {
   if (check.origin === 'added') {
     record(c, app, 'check.remove', 'done', auditDetailsOf(check))
+    app.applications.forgetCheck(check.name)
     app.checks.remove(check.name)
   } else pauseCheck(c, app, check)
 }

@@ -18,6 +18,7 @@ import {
   type ApplicationChoices,
   applyChoice,
   type CheckPause,
+  withoutCheck,
 } from './choices.ts'
 import { findByService } from './find.ts'
 import { updateMembers } from './members.ts'
@@ -33,6 +34,8 @@ export type Applications = {
   list(): JudgedApplication[]
   /** Forgets the units and containers of an application. Its checks stay. */
   forget(site: SiteId, application: Application): void
+  /** Forgets what the owner has chosen for a check that is about to be deleted, so that no later check inherits it. */
+  forgetCheck(name: string): void
   /** Stores what the owner wants, and returns the application that results. Throws `invalid` and `conflict`. */
   choose(application: JudgedApplication, choice: ApplicationChoice): JudgedApplication
   /** Pauses the checks of an application that was stopped on purpose, until a look finds it running. */
@@ -159,9 +162,19 @@ export const createApplications = (options: ApplicationsOptions): Applications =
   const listPauses = (site: SiteId, machine: string | undefined): readonly CheckPause[] =>
     store.read(toObject(site, machine)).choices?.paused ?? []
 
+  /** A split may have parted a check from the service whose stop has paused it. */
+  const findAwaited = (
+    site: SiteId,
+    machine: string | undefined,
+    { check, service }: CheckPause,
+  ): CheckPause['service'] => {
+    const { services = [] } = of(site, machine).find((one) => one.checks.includes(check)) ?? {}
+    return services.find(({ name }) => name === service.name) ?? services[0] ?? service
+  }
+
   const listPausesOf = ({ site, machine, services }: JudgedApplication): CheckPause[] =>
     listPauses(site, machine).filter((one) =>
-      services.some(({ name }) => name === one.service.name),
+      services.some(({ name }) => name === findAwaited(site, machine, one).name),
     )
 
   /** A check that was renamed meanwhile is found among the checks of its application. */
@@ -192,7 +205,9 @@ export const createApplications = (options: ApplicationsOptions): Applications =
   const resumeStarted = (site: SiteId, machine: string, inside: Inside): void => {
     // A service that crashes at its next start must be reported too.
     const started = listPauses(site, machine).filter(
-      ({ service, at }) => inside.at > at && ['up', 'down'].includes(judgeService(service, inside)),
+      (one) =>
+        inside.at > one.at &&
+        ['up', 'down'].includes(judgeService(findAwaited(site, machine, one), inside)),
     )
     endPauses(site, machine, started)
   }
@@ -225,10 +240,24 @@ export const createApplications = (options: ApplicationsOptions): Applications =
       .filter(({ template, vmid }) => !template && !(vmid && options.isCopy(site.id, vmid)))
       .flatMap((machine) => listOn(site.id, machineKey(machine)))
 
+  const list: Applications['list'] = () => [
+    ...sites.all.flatMap(listIn),
+    ...listOn(undefined, undefined),
+  ]
+
+  const forgetCheck: Applications['forgetCheck'] = (name) => {
+    const application = list().find((one) => one.checks.includes(name))
+    if (!application) return
+    const object = toObject(application.site, application.machine)
+    const { choices } = store.read(object)
+    if (choices) saveChoices(object, withoutCheck(choices, application, name))
+  }
+
   return {
     of,
     listOn,
-    list: () => [...sites.all.flatMap(listIn), ...listOn(undefined, undefined)],
+    list,
+    forgetCheck,
     forget: (site, { machine, services }) => dropMembers(toObject(site, machine), services),
     choose,
     pauseChecks,

@@ -42,6 +42,22 @@ export const isJoined = (
 
 export const markCheck = (name: string): string => `check ${name}`
 
+/** The settings of an application go only with its last part. */
+export const withoutCheck = (
+  { settings = {}, apart = [], joins = [], paused = [] }: ApplicationChoices,
+  { id, parts }: JudgedApplication,
+  name: string,
+): ApplicationChoices => {
+  const mark = markCheck(name)
+  const { [id]: _, ...ofOthers } = settings
+  return {
+    settings: parts.length > 1 ? settings : ofOthers,
+    apart: apart.filter((one) => one !== mark),
+    joins: joins.filter(({ part, into }) => part !== mark && into !== mark),
+    paused: paused.filter(({ check }) => check !== name),
+  }
+}
+
 const markPart = (
   { kind, name }: ApplicationPart,
   members: readonly ApplicationMember[],

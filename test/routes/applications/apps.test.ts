@@ -97,6 +97,37 @@ test('a check that was paused before a stop stays paused', async () => {
   assert.ok(stage.checks.find('Home Assistant').isPaused)
 })
 
+test('a check that a stop has paused follows its own application after a split', async () => {
+  const { stage, alice, unit, look } = await openDemo()
+  const isPaused = () => stage.checks.find('Home Assistant').isPaused
+  await alice.post('/apps/303-mosquitto/join', { other: '303-home-assistant' })
+  await alice.post('/apps/303-mosquitto/stop')
+  await stage.pass(minutes(1))
+  assert.ok(isPaused())
+  await alice.post('/apps/303-mosquitto/split', { part: 'unit:homeassistant.service' })
+  unit().state = 'active'
+  await look()
+  assert.not.ok(isPaused())
+})
+
+test('a new check inherits nothing from a deleted one of its name', async () => {
+  const { stage, alice, tile } = await openDemo()
+  const definition = checkShape.parse({ name: 'Shop', http: 'http://shop.invalid/' })
+  stage.checks.add([{ definition }], 'alice')
+  await alice.post(`${(await tile('Shop')).page}/settings`, { name: 'Old', hidden: 'on' })
+  assert.is(await tile('Shop'), undefined)
+  await alice.post(paths.checkAction('Shop', 'delete'))
+  stage.checks.add([{ definition }], 'alice')
+  assert.ok(await tile('Shop'))
+})
+
+test('deleting a check keeps the name of an application that runs on', async () => {
+  const { alice, tile } = await openDemo()
+  await alice.post(`${HOME}/settings`, { name: 'Cottage' })
+  await alice.post(paths.checkAction('Home Assistant', 'delete'))
+  assert.is((await tile('Cottage')).page, HOME)
+})
+
 test('Jarvis does not start a crashed part of an application that was just stopped', async () => {
   const { stage, alice, unit, actions, alerts, until } = await openDemo(5)
   await alice.post(`${HOME}/join`, { other: '303-mosquitto' })
