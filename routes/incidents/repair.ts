@@ -47,7 +47,7 @@ export const startOffered = (
       'Jarvis is just trying another step. Press the button again when that step has ended.',
       { next },
     )
-  const step = app.runbooks.reviewStep(id)
+  const step = app.runbooks.stepBeforeDue(problem) ?? app.runbooks.reviewStep(id)
   const isOffered = [step?.button, step?.otherButton].some(
     (button) => button?.path === paths.incidentRepair(id, name),
   )

@@ -74,6 +74,8 @@ export type Runbooks = {
   start(incident: number, by: JobRequester, plan?: RunbookPlan, requestedIn?: string): Job
   /** Names the next step of one incident again, between two polls. */
   reviewStep(incident: number): NextStep | undefined
+  /** The step as a page has shown it until a try of Jarvis fell due. That try has not begun, so its buttons still hold. */
+  stepBeforeDue(problem: PresentProblem): NextStep | undefined
   /** The newest job that worked on an incident. */
   jobOf(incident: number): Job | undefined
   /** What runbooks do about an incident now; undefined = nothing. */
@@ -274,6 +276,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     problem: Problem,
     incident: Incident | undefined,
     written: Runbook[],
+    isDueIgnored = false,
   ): NextStep => {
     const harmful = isServiceOutage(problem) && findHarmful(jobs, problem.object)
     if (harmful) return describeHarm(harmful)
@@ -282,19 +285,23 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     if (incident && !isClosed) offers.check(incident.id, found)
     const hasChanged = incident && !isClosed && announcer.review(problem, incident, found)
     const course = hasChanged ? findCourse(problem, incident, written)! : found
-    const step = describeCourse(course, {
-      refusals: offers.listRefusals(incident?.id),
-      undo: isServiceOutage(problem) ? findLastUndo(jobs, problem.object) : undefined,
-      canUndo: ({ id }) => !whyNoUndo(jobs, jobs.find(id)!, clock.now(), options.siteOf),
-      problem,
-      incident: incident?.id,
-      promised: incident && announced.of(incident.id),
-      now: clock.now(),
-      checkedAt: checkedAt.get(incident?.id ?? 0) ?? 0,
-      isSomebodyAtWork: options.presence.of(problem.object) !== undefined,
-      timeZone: options.timeZone,
-      whyProtected: () => options.guestFacts?.(problem.object, incident)?.whyProtected(),
-    })
+    const state = isDueIgnored && course.state === 'due' ? 'waiting' : course.state
+    const step = describeCourse(
+      { ...course, state },
+      {
+        refusals: offers.listRefusals(incident?.id),
+        undo: isServiceOutage(problem) ? findLastUndo(jobs, problem.object) : undefined,
+        canUndo: ({ id }) => !whyNoUndo(jobs, jobs.find(id)!, clock.now(), options.siteOf),
+        problem,
+        incident: incident?.id,
+        promised: incident && announced.of(incident.id),
+        now: clock.now(),
+        checkedAt: checkedAt.get(incident?.id ?? 0) ?? 0,
+        isSomebodyAtWork: options.presence.of(problem.object) !== undefined,
+        timeZone: options.timeZone,
+        whyProtected: () => options.guestFacts?.(problem.object, incident)?.whyProtected(),
+      },
+    )
     const { job, approval } = course
     // A problem that ends while the first step waits for its approval needs no repair.
     const isUnderWay =
@@ -505,6 +512,10 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     isOffInFile,
     planFor,
     reviewStep,
+    stepBeforeDue: (problem) =>
+      courseOf(problem)?.state === 'due'
+        ? describeStep(problem, incidents.find(problem.incident!), planner.ownRunbooks(), true)
+        : undefined,
     start(incident, by, given, requestedIn) {
       const problem = incidents.problems().find((p) => p.incident === incident)
       const plan = problem && (given ?? planFor(problem))
