@@ -2,8 +2,8 @@
 import { hours } from '../../lib/base/clock.ts'
 import type { Token } from '../../lib/base/config/connections.ts'
 import { AppError, messageOf } from '../../lib/base/errors.ts'
+import { RESTORE_POOL } from '../../lib/cluster/backups/restore-pool.ts'
 import { quote } from '../../lib/cluster/ssh/command.ts'
-import { RESTORE_POOL } from '../../lib/jobs/backups/restore-pool.ts'
 import { bootSector, DISK_MIB } from './boot-sector.ts'
 import type { Site } from './discover.ts'
 import {

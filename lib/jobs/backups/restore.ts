@@ -1,5 +1,6 @@
 /** Restores a backup as a new guest that is cut off from the network and from its node. */
 import { AppError } from '../../base/errors.ts'
+import { RESTORE_POOL, RESTORE_POOL_COMMENT } from '../../cluster/backups/restore-pool.ts'
 import { guestScript } from '../../cluster/machine.ts'
 import type { GuestRef } from '../../cluster/proxmox/guests.ts'
 import { type ProxmoxParams, path } from '../../cluster/proxmox/path.ts'
@@ -23,7 +24,6 @@ import type { JobSite, Step } from '../steps/types.ts'
 import { writeOnNode, writerOf } from '../steps/writer.ts'
 import { blameBackup } from './blame.ts'
 import type { RestorePlan } from './plan.ts'
-import { RESTORE_POOL, RESTORE_POOL_COMMENT } from './restore-pool.ts'
 
 /** Never starts the guest: `unique` would reconnect the cards of a container. */
 export const restoreParams = ({ kind, backup, params }: RestorePlan): ProxmoxParams =>

@@ -6,10 +6,10 @@
 
 import type { TokenRole } from '../../base/config/connections.ts'
 import { AppError } from '../../base/errors.ts'
+import { RESTORE_POOL } from '../../cluster/backups/restore-pool.ts'
 import type { Method } from '../../cluster/proxmox/errors.ts'
 import { type StorageConfig, storageConfigs } from '../../cluster/proxmox/storage.ts'
 import type { ProxmoxVersion } from '../../cluster/proxmox/types.ts'
-import { RESTORE_POOL } from '../../jobs/backups/restore-pool.ts'
 import type { SetupParams, SetupSession } from './first-connection.ts'
 import { placesFrom } from './options.ts'
 import { defaultPlaces, grantsOf, type Places } from './rights.ts'

@@ -4,7 +4,7 @@
  */
 
 import type { TokenRole } from '../../base/config/connections.ts'
-import { RESTORE_POOL } from '../../jobs/backups/restore-pool.ts'
+import { RESTORE_POOL } from '../../cluster/backups/restore-pool.ts'
 
 export type RequiredPrivilege = { path: string; privilege: string; why: string }
 

@@ -116,6 +116,13 @@ export const likelyFirst = (
   return backups.toSorted((a, b) => hasFailed(a) - hasFailed(b))
 }
 
+export const listTestWarnings = (context: ToolContext, vmid: number, backup: Backup): string[] => {
+  const { clusterJobs, site } = clusterJobsOf(context)
+  return outcomeOf(clusterJobs.tests.of(site.id, vmid), backup) === 'failed'
+    ? ['This backup has failed its restore test, so the guest may not work afterwards']
+    : []
+}
+
 /** The time is absolute, because the card may be read a day later. */
 export const describeBackup = (context: ToolContext, { volid, at }: Backup): string =>
   `${harmless(volid, 200)}, of ${dateTime(at, clusterJobsOf(context).clusterJobs.timeZone)}`

@@ -34,6 +34,7 @@ import {
   describeBackup,
   findBackups,
   likelyFirst,
+  listTestWarnings,
   withoutForeign,
 } from './find-backups.ts'
 import { planBackup } from './plan-backup.ts'
@@ -125,9 +126,8 @@ export const guestRestoreOver = defineActionTool({
     const wasRunning = state !== 'stopped'
     const saveRoom = save?.room ?? []
     const input = { label, original, mark, plan, trial, saveTo, saveRoom, leftOut, wasRunning }
-    const update = clusterJobs.probations
-      .of(site.id, vmid)
-      .find((one) => one.backup === backup.volid)
+    const probations = clusterJobs.probations.of(site.id, vmid)
+    const update = probations.find((one) => one.backup === backup.volid)
     const containers = wasRunning ? listWantedContainers(site, vmid, update?.worked.services) : []
     const job = startsJob(
       context,
@@ -159,9 +159,14 @@ export const guestRestoreOver = defineActionTool({
       onZfs.push(
         'Its volumes get new names, so a tool that selects them by name no longer finds them',
       )
-    const warnings =
-      owner === 'own' ? [] : ['The VM is empty, so Jarvis cannot tell whether the backup is of it']
-    const newer = listed.filter((name) => (mark.snapshots[name] ?? 0) * 1000 > backup.at)
+    const warnings = listTestWarnings(context, vmid, backup)
+    if (owner !== 'own')
+      warnings.push('The VM is empty, so Jarvis cannot tell whether the backup is of it')
+    // The snapshot before a revert holds the version that failed, so it is no advice.
+    const ofReverts = probations.filter((one) => one.isRevert).map((one) => one.snapshot)
+    const newer = listed.filter(
+      (name) => (mark.snapshots[name] ?? 0) * 1000 > backup.at && !ofReverts.includes(name),
+    )
     if (newer.length > 0)
       warnings.push(
         `The restore deletes snapshots that are newer than this backup. A rollback to ${harmless(newer.join(' or '), 300)} would lose less`,

@@ -4,9 +4,9 @@ import * as z from 'zod'
 import { type AppError, toAppError } from '../../base/errors.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
+import { RESTORE_POOL } from '../../cluster/backups/restore-pool.ts'
 import type { GuestRef } from '../../cluster/proxmox/guests.ts'
 import { planRestore, readBackup, restoreCall } from '../../jobs/backups/plan.ts'
-import { RESTORE_POOL } from '../../jobs/backups/restore-pool.ts'
 import { chooseForDeleted } from '../../jobs/backups/vmids.ts'
 import { defineActionTool, refusal, type ToolContext } from '../define-tool.ts'
 import { requireOperateRole, vmidInput } from '../guests/target.ts'
@@ -17,6 +17,7 @@ import {
   describeBackup,
   findBackups,
   likelyFirst,
+  listTestWarnings,
   placeInput,
   withoutForeign,
 } from './find-backups.ts'
@@ -128,6 +129,7 @@ export const guestRestore = defineActionTool({
         goes: 'Nothing',
         stays: 'All other guests',
         checked: [`${plan.storages.join(', ')} has room`],
+        warnings: listTestWarnings(context, args.vmid, backup),
       },
       whyNot: guests.some((guest) => guest.vmid === vmid)
         ? `The VMID ${vmid} is taken.`

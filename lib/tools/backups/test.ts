@@ -4,9 +4,9 @@ import { toAppError } from '../../base/errors.ts'
 import { count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
+import { RESTORE_POOL } from '../../cluster/backups/restore-pool.ts'
 import { insideChecks } from '../../jobs/backups/copies/try-out.ts'
 import { restoreCall } from '../../jobs/backups/plan.ts'
-import { RESTORE_POOL } from '../../jobs/backups/restore-pool.ts'
 import { planTest } from '../../jobs/backups/test-job.ts'
 import {
   defineActionTool,

@@ -1,6 +1,7 @@
 /** Backups that fail, hang on or leave a lock: each guest by itself, with the reason from the log. */
 import * as assert from 'uvu/assert'
 import { days, hours, minutes, seconds } from '../../../lib/base/clock.ts'
+import { RESTORE_POOL } from '../../../lib/cluster/backups/restore-pool.ts'
 import { FOR_REHEARSAL } from '../../../lib/cluster/proxmox/storage.ts'
 import { hasStaleLock } from '../../../lib/cluster/state/locks.ts'
 import { outcomeOf } from '../../../lib/cluster/state/tasks.ts'
@@ -30,6 +31,19 @@ test('an environment needs no backup', async () => {
   stage.world.guest(303)!.tags = [OWN_TAG]
   await stage.pass(seconds(30))
   assert.not.match(never(), '303')
+})
+
+test('a copy that was restored beside its guest needs a backup only once it runs', async () => {
+  const stage = await open({ isIdle: true })
+  const never = () => said(stage, 'guest.no-backup').join()
+  const copy = stage.world.guest(303)!
+  await stage.tools.call({ tool: 'guest_shutdown', args: { vmid: 303 }, caller: person })
+  copy.pool = RESTORE_POOL
+  await stage.pass(minutes(3))
+  assert.not.match(never(), '303')
+  await stage.tools.call({ tool: 'guest_start', args: { vmid: 303 }, caller: person })
+  await stage.pass(minutes(1))
+  assert.match(never(), '303 homeassistant has never been backed up')
 })
 
 test('a single backup does not end the advice to add a guest to a job', async () => {

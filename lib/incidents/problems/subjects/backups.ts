@@ -11,6 +11,7 @@ import {
   hasMissedRun,
   USUAL_BACKUP_DAYS,
 } from '../../../cluster/backups/condition.ts'
+import { RESTORE_POOL } from '../../../cluster/backups/restore-pool.ts'
 import type { BackupRun } from '../../../cluster/proxmox/health.ts'
 import type { Vmid } from '../../../cluster/proxmox/types.ts'
 import { findGuest, guestKey, guestName } from '../../../cluster/state/find-guest.ts'
@@ -54,6 +55,8 @@ const missing: ProblemRule = {
     find(scene, ({ last, uncovered, foreign, job }, guest) => {
       // Environments have this tag and are rebuilt from their file. Tags are set when a creation ends.
       if (guest.tags.includes('jarvis') || guest.lock === 'create') return undefined
+      // A copy beside its original holds only what the backup holds, until somebody starts it.
+      if (guest.pool === RESTORE_POOL && guest.condition === 'stopped') return undefined
       // A single backup does not end the advice to schedule them.
       const wasAdvised = scene.sinceOf?.(`guest.no-backup ${guestKey(guest)}`) !== undefined
       if (last && !(uncovered && wasAdvised && !job?.dropout)) return undefined

@@ -6,6 +6,7 @@ import { days } from '../../../../lib/base/clock.ts'
 import { AppError } from '../../../../lib/base/errors.ts'
 import { blameBackup } from '../../../../lib/jobs/backups/blame.ts'
 import { runDueTests } from '../../../../lib/tools/backups/scheduled.ts'
+import { person } from '../../../support/actions.ts'
 import { approveCall, runJob } from '../../../support/run-job.ts'
 import { openTestJarvis } from '../../../support/test-jarvis.ts'
 import { until } from '../../../support/until.ts'
@@ -73,6 +74,31 @@ restores('a DNS server that runs in the copy passes without an address to listen
   }
   const job = await runJob(t.jarvis, 'backup_test', { vmid: VMID })
   assert.match(job.text, 'works: 1 check passed')
+})
+
+restores('the confirmation of a restore says that its backup has failed its test', async (t) => {
+  const [{ volid: backup }] = t.backups()
+  const listWarnings = (tool) =>
+    t.jarvis.tools
+      .dryRun({ tool, args: { vmid: VMID, backup }, caller: person })
+      .then(({ plan }) => plan.warnings ?? [])
+  assert.equal(await listWarnings('guest_restore_over'), [])
+  const result = { backup, at: 1, outcome: 'failed', text: 'web: HTTP 500.' }
+  t.jarvis.services.records.tests.add(undefined, VMID, result)
+  for (const tool of ['guest_restore_over', 'guest_restore'])
+    assert.equal(await listWarnings(tool), [
+      'This backup has failed its restore test, so the guest may not work afterwards',
+    ])
+})
+
+restores('a restore advises no snapshot that holds a version which has failed', async (t) => {
+  const { tools, clusterJobs } = t.jarvis.services
+  for (const name of ['mine', 'reverted'])
+    await (await t.jarvis.proxmox.guests.snapshot(t.guest, { name })).outcome
+  clusterJobs.probations.of = () => [{ snapshot: 'reverted', isRevert: true }]
+  const restore = { tool: 'guest_restore_over', args: { vmid: VMID }, caller: person }
+  const { warnings } = (await tools.dryRun(restore)).plan
+  assert.match(warnings.join(), 'A rollback to mine would lose less')
 })
 
 const UNIT = 'AdGuardHome.service'
