@@ -24,7 +24,7 @@ const nameIn = (problem: Finding, { snapshot }: RepairScene): string => {
 
 export const revertChange: Repair = {
   name: 'revert-change',
-  title: 'Revert the change',
+  title: 'Revert the settings of a guest',
   when: 'A change of the settings of a guest explains why it does not start, or why its service is down.',
   tools: ['change_revert'],
   steps(problem, scene) {

@@ -186,7 +186,7 @@ const WITHOUT_CHECK = {
 export const restartUnit: Repair = {
   ...WITHOUT_CHECK,
   name: 'restart-guest-unit',
-  title: 'Restart service',
+  title: 'Restart a service without a check',
   words: nameSteps,
   when: 'An enabled service inside a guest has failed or ended by itself, is frozen, or hangs while a checked service needs it. A one-shot unit, and one that may have been stopped on purpose, waits for a click.',
   tools: ['guest_unit_restart'],
@@ -227,7 +227,7 @@ export const startContainer: Repair = {
 export const restartLooping: Repair = {
   ...WITHOUT_CHECK,
   name: 'restart-looping-container',
-  title: 'Restart container',
+  title: 'Restart a looping container',
   when: 'A Docker container in a guest is in a restart loop. It waits for a click, because Docker restarts it already.',
   tools: ['guest_docker_restart'],
   words: (problem) => ({

@@ -37,7 +37,7 @@ const rejected = insideRule([], listRejections, { outlastsStop: true })
 
 const revertRejected: Repair = {
   name: 'revert-rejected-file',
-  title: 'Revert the change',
+  title: 'Revert a rejected file',
   when: 'A service runs, but has reported a new error in a changed file at its start.',
   tools: ['change_revert'],
   tier: 'RED',

@@ -88,6 +88,7 @@ declared('no kind, threshold, probe or runbook takes the name of another', () =>
     [sharedThresholds, ...subjects.map(({ thresholds }) => thresholds)].flatMap(Object.keys),
     [...Object.keys({ ...nodeTopics, ...clusterTopics }), ...commands.map(({ name }) => name)],
     ['all', ...runbooks.map(({ name }) => name)],
+    runbooks.map(({ title }) => title),
   ])
     assert.equal(
       names.filter((name, i) => names.indexOf(name) < i),
