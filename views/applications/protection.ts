@@ -76,7 +76,10 @@ const describeBackup = ({ backup, isOnNode, isVital, ref }: ProtectionView): Ass
   const isGood = ['tested', 'exempt'].includes(backup.answer)
   const own = {
     isGood,
-    text: `Can its guest be restored? ${shown(backup.text)}`,
+    text:
+      backup.answer === 'none'
+        ? 'Its guest has no backup from which it could be restored.'
+        : `Can its guest be restored? ${shown(backup.text)}`,
     href: paths.guestBackups(ref),
   }
   const byHand = {

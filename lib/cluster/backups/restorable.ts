@@ -87,10 +87,11 @@ export const restorable = (state: BackupState, evidence: BackupEvidence): Restor
   const isProven = (own || best.volid === newest.volid) && provesServices(test, best, evidence.now)
   const isReadable = !isOnDisabledStorage(state, best)
   const leftOut = listLeftOut(state, evidence.leftOut, best, tests)
-  const caveats: [RestorableAnswer, string][] = []
+  const ofNewer: [RestorableAnswer, string][] = []
   if (newest.outcome === 'failed')
-    caveats.push([own ? 'older' : 'failed', 'a newer backup failed its test'])
-  else if (newest.isCorrupt) caveats.push(['corrupt', 'a newer backup is corrupt'])
+    ofNewer.push([own ? 'older' : 'failed', 'a newer backup failed its test'])
+  else if (newest.isCorrupt) ofNewer.push(['corrupt', 'a newer backup is corrupt'])
+  const caveats: [RestorableAnswer, string][] = []
   if (evidence.isShared) caveats.push(['shared', 'it may belong to a guest of another site'])
   if (condition === 'missed') caveats.push(['old', 'its job missed a run'])
   if (condition === 'old') caveats.push(['old', 'there is no recent backup'])
@@ -106,9 +107,11 @@ export const restorable = (state: BackupState, evidence: BackupEvidence): Restor
   const certainty = isProven && isReadable && leftOut ? 'Yes' : 'Probably'
   const source = `the backup of ${when(best.at, evidence)} on ${nameOf(best.storage)}`
   const start = `${leftOut?.length ? 'Partly' : certainty}, from ${source}`
+  // The newer backup comes last, so that "it" and "that backup" mean the one to rely on.
+  const sentences = [...caveats, ...ofNewer].map(([, words]) => capitalised(words))
   return {
-    answer: caveats.find(([answer]) => answer !== 'tested')?.[0] ?? 'tested',
-    text: `${[start, ...caveats.map(([, words]) => capitalised(words))].join('. ')}.`,
+    answer: [...ofNewer, ...caveats].find(([answer]) => answer !== 'tested')?.[0] ?? 'tested',
+    text: `${[start, ...sentences].join('. ')}.`,
     from: best.at,
   }
 }

@@ -243,7 +243,7 @@ test('"If it breaks" names the mounts that no backup covers', async () => {
   assert.ok(gaps.includes('No backup of Proxmox covers /srv/lists.'), gaps.join())
   assert.not.match(gaps.join(), '/srv/kept')
   assert.ok(ifItBreaks.some(({ text }) => text === 'Its configuration can be put back.'))
-  assert.match(JSON.stringify((await getJson(HOME)).ifItBreaks), 'No; it has no backup.')
+  assert.match(JSON.stringify((await getJson(HOME)).ifItBreaks), 'Its guest has no backup from')
 })
 
 test('"If it breaks" ticks only a backup that has passed its test', async () => {

@@ -166,7 +166,7 @@ backups('the page answers for each guest, and a job takes a new one', async (t) 
   assert.is(answer, 'older')
   assert.match(
     restorable.text,
-    /^Probably, from the backup of [\d-]+ \d\d:00 on cluster-backup\. A newer backup failed its test\. Its copy started, but/,
+    /^Probably, from the backup of [\d-]+ \d\d:00 on cluster-backup\. Its copy started, but .*\. A newer backup failed its test\.$/,
   )
   assert.equal((await (await t.jarvis.get('/backups/302')).json()).restorable, restorable)
 })
