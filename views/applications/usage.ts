@@ -54,7 +54,7 @@ const listCells = ({ usage, timeZone }: UsageView): Cell[] => {
       figure: bytes(memory.now),
       note: memory.now === undefined ? 'no reading' : ofTotal,
       curve: memory.curve,
-      top: (memory.peak?.value || 1) * HEADROOM,
+      top: memoryTotal || (memory.peak?.value || 1) * HEADROOM,
     },
   ]
 }

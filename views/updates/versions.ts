@@ -45,6 +45,8 @@ type Rights = { mayAct: boolean; mayDecide: boolean }
 const PURPOSE =
   'An update usually deletes the former version. Jarvis can keep a copy of each version that works in its guest, so that you can go back to it without losing data. It also notes the files of each guest, so that it can put back what goes missing. These copies stay in the guest, and may hold the keys of its certificates and the passwords of Home Assistant’s add-ons. It gives the copies up before a disk gets full.'
 const NONE = 'Jarvis has not seen a version at work yet. That needs SSH and a running guest.'
+const UNLISTED =
+  'An application is listed once Jarvis has seen it work and has found its program, package or image. That needs SSH and a running guest.'
 
 const STATES: Record<VersionRow['state'], string> = {
   kept: 'Kept',
@@ -123,7 +125,7 @@ export const versionsFold = (
   { mayAct, mayDecide }: Rights,
   isOpen: boolean,
 ): Html => {
-  const total = html`<div class="kept-versions"><p>${describeTotal(m)}</p>${listMachines(m).length === 0 ? html`<p class="note">${NONE}</p>` : ''}${mayDecide ? switchForms(m) : ''}</div>`
+  const total = html`<div class="kept-versions"><p>${describeTotal(m)}</p><p class="note">${listMachines(m).length === 0 ? NONE : UNLISTED}</p>${mayDecide ? switchForms(m) : ''}</div>`
   const panels = html`<div class="updates">${storedPanel('copies', 'Copies', total)}${listMachines(m).map((one) => guestPanel(one, mayAct))}</div>`
   return fold(
     'kept-versions',

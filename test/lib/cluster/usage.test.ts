@@ -84,6 +84,16 @@ test('CPU is the average since the last look, also across a restart', () => {
   )
 })
 
+test('the curve of the memory is drawn against the memory of the machine', () => {
+  const { view } = watch([
+    [0, 1000, 500, 9],
+    [5, 1300, 800, 69],
+  ])
+  const draw = (memoryTotal) =>
+    /<svg.*/s.exec(String(usageFigures({ ...view, usage: { ...view.usage, memoryTotal } })[1]))[0]
+  assert.is.not(draw(400 * MiB), draw(4096 * MiB))
+})
+
 test('nothing is invented before the second look, after a reboot, or for what does not run', () => {
   assert.equal(usageFigures(watch([]).view), [])
   assert.is(watch([[0, 1000, 500]]).words[0], '– (after the next reading)')
