@@ -78,7 +78,7 @@ ${link ? mailButton(link.endsWith(page) ? 'View incident' : 'Review the approval
 const WHY_OPEN = {
   info: '',
   warn: WHY,
-  crit: 'This alert is critical. Reminders follow until the incident is acknowledged or resolved.',
+  crit: 'This alert is critical. Reminders follow until it is resolved, or you act on it or leave it alone.',
 }
 
 /** Well, wrong, being repaired, well again: the widths are fixed, the times are true. */

@@ -43,7 +43,7 @@ const textOf = (
   if (what === 'opened') return withStop(`Detected: ${text}`)
   if (what === 'returned') return withStop(`Reopened: ${text}`)
   if (what === 'worse') return withStop(`Worse: ${text}`)
-  if (what === 'state') return `${reader && who === reader ? YOU : who} acknowledged the incident.`
+  if (what === 'state') return `${reader && who === reader ? YOU : who} dismissed the incident.`
   if (what === 'ended') return isExplained ? 'Resolved.' : `${capitalised(endText(cause))}.`
   if (!record) return who === 'Jarvis' ? withoutPaths(text) : text
   return describeRecord(error ? { ...record, reason: extractReason(error) } : record, reader)

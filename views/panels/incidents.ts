@@ -136,7 +136,7 @@ export const signOf = ({ severity, endedAt, end, state, phase }: Incident): [Sta
   if (endedAt !== undefined && isClosed({ end })) return ['off', 'closed']
   if (endedAt !== undefined) return isMerged({ end }) ? ['off', 'merged'] : ['proven', 'resolved']
   if (isClearing({ phase, endedAt })) return ['working', 'recovered, monitoring']
-  if (state === 'dismissed') return [severity === 'crit' ? 'failed' : 'off', 'acknowledged']
+  if (state === 'dismissed') return [severity === 'crit' ? 'failed' : 'off', 'dismissed']
   if (phase === 'uncertain') return ['unknown', 'no data']
   return severity === 'crit' ? ['failed', 'critical'] : ['attention', 'warning']
 }
@@ -146,7 +146,7 @@ const states: Record<Incident['state'], string> = {
   acting: 'action running',
   verifying: 'verifying the fix',
   escalated: 'needs attention',
-  dismissed: 'acknowledged',
+  dismissed: 'dismissed',
   resolved: '',
 }
 

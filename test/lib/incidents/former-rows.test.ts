@@ -72,7 +72,7 @@ test('incidents, jobs and actions have their facts', async () => {
     [
       'Jarvis could not start 303 ha. Start guest: The disk is full.',
       'See /jobs/4 (job 4)',
-      'alice acknowledged the incident.',
+      'alice dismissed the incident.',
       'Resolved after bob ran "My own fix".',
     ],
   )

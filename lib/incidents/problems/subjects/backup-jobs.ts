@@ -71,7 +71,7 @@ const droppedOut: ProblemRule = {
         says: 'was backed up regularly, but is in no backup job now',
         severity: 'warn',
         evidence,
-        nextStep: 'Add it to a backup job. If it needs no more backups, acknowledge this.',
+        nextStep: 'Add it to a backup job. If it needs no more backups, dismiss this.',
         isCertain: dropout.isLate,
       }
     }),
@@ -106,7 +106,7 @@ const switchedOff: ProblemRule = {
         severity: bare.length > 0 ? 'warn' : 'info',
         evidence: [{ label: 'Its guests', value: namesOf(own) }],
         nextStep:
-          'Enable it in Proxmox under Datacenter, Backup. If it is off on purpose, acknowledge this.',
+          'Enable it in Proxmox under Datacenter, Backup. If it is off on purpose, dismiss this.',
         detail: nameOf(id),
       }
     })

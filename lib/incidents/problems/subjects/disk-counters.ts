@@ -85,7 +85,7 @@ const smartErrors = diskRule(
           nextStep:
             disk.pending + disk.uncorrectable > 0
               ? PLAN_REPLACEMENT
-              : 'Check that its data is backed up, then acknowledge this. Jarvis warns again if the errors grow.',
+              : 'Check that its data is backed up, then dismiss this. Jarvis warns again if the errors grow.',
           detail: disk.name,
         }
       },
