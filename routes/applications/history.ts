@@ -18,7 +18,7 @@ import type { GuestsInput } from '../../lib/jobs/updates/guest-input.ts'
 import { SHOWN_DAYS } from '../../views/applications/availability.ts'
 import type { ApplicationPast } from '../../views/applications/history.ts'
 import { linkHome } from '../../views/applications/tiles.ts'
-import type { AppContext } from '../context.ts'
+import type { AppContext, BeforeChat } from '../context.ts'
 import { createMatcher } from './updates.ts'
 
 export const isIncidentOf = (application: JudgedApplication, incident: Incident): boolean => {
@@ -35,7 +35,10 @@ export const isIncidentOf = (application: JudgedApplication, incident: Incident)
 }
 
 /** An action names the application or one of its parts, or its job starts a part or installs an update for it. */
-const listWorks = (app: AppContext, application: JudgedApplication): ApplicationPast['works'] => {
+export const listWorks = (
+  app: BeforeChat,
+  application: JudgedApplication,
+): ApplicationPast['works'] => {
   const { id, site, machine = '', services } = application
   const object = keyIn(site, machine)
   const isPart = (name: unknown): boolean =>

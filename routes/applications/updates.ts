@@ -26,7 +26,7 @@ const dropTag = (image: string): string => image.replace(/:[^:/]+$/, '')
 
 /** Lists the names of its images and packages. Before a survey, only the name of a container hints at its image. */
 export const createMatcher = (
-  { sites }: AppContext,
+  { sites }: Pick<AppContext, 'sites'>,
   { site, machine = '', services }: JudgedApplication,
 ) => {
   const surveyed = sites.find(site)?.changes.surveyOf(machine)?.services ?? []

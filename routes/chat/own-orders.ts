@@ -11,7 +11,7 @@ import { auditDetailsOf } from '../checks/audit-details.ts'
 import type { RouteServices } from '../context.ts'
 import { findScope, type MuteScope, readLeaveAlone } from '../incidents/left-alone.ts'
 import { setMute, storedKey } from '../incidents/mute.ts'
-import { labelOfKey } from './lookups/by-key.ts'
+import { nameObject } from './lookups/by-key.ts'
 
 type App = Pick<
   RouteServices,
@@ -35,11 +35,6 @@ const only =
     by.kind === 'person' && by.session && covers(by.scope, scope)
       ? perform(by)
       : `Nothing was changed. Only ${scope === 'admin' ? 'an admin' : 'a person who may operate'} can give this order, typed on the page of Jarvis.`
-
-const nameObject = ({ applications, cluster }: App, key: string): string => {
-  const application = applications.list().find(({ id }) => keyOf('application', id) === key)
-  return application ? plainText(application.name) : labelOfKey(cluster.snapshot(), key)
-}
 
 /** The mute of its guest or node still silences an application whose own has ended. */
 const listHolds = (app: App, objects: readonly string[], by: Requester): string[] =>

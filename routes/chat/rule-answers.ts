@@ -22,6 +22,7 @@ import { listOffer } from '../incidents/steps.ts'
 import { briefSafety } from '../safety/status.ts'
 import { readBrokenOrder } from './broken-orders.ts'
 import { buildCard } from './incident-card.ts'
+import { describeApplications, listWorksOf } from './lookups/applications.ts'
 import { describeService, describeServicesIn } from './lookups/checks.ts'
 import { lookupsOf } from './lookups/index.ts'
 import { recall } from './lookups/memory.ts'
@@ -60,6 +61,8 @@ export const createRules = (app: RulesContext): Rules => {
     services: servicesOf(app),
     describeService: (asked, service) => describeService(app, asked, service),
     describeServicesIn: (asked, guest) => describeServicesIn(app, asked, guest),
+    describeApplications: (scope) => describeApplications(app, scope),
+    listWorks: (service) => listWorksOf(app, service),
     requesterOf({ upid, start }) {
       const action = app.tools.since(start - minutes(10)).find((one) => one.upid === upid)
       return action && `${action.askedBy ?? action.who} through Jarvis`

@@ -3,7 +3,7 @@
 import { normalise } from '../../lib/assistant/chat/intents/names.ts'
 import type { NamedService } from '../../lib/assistant/chat/lookups/saying.ts'
 import { guestRef } from '../../lib/base/sites.ts'
-import type { Application } from '../../lib/cluster/applications/types.ts'
+import type { JudgedApplication } from '../../lib/cluster/applications/types.ts'
 import { applicationOf, byApplication, withParts } from '../../lib/cluster/checks/names.ts'
 import type { ServiceOwner } from '../../lib/cluster/inside/types.ts'
 import { machineKey } from '../../lib/cluster/machine.ts'
@@ -36,20 +36,21 @@ const namesOf = (owner: ServiceOwner): string[] => {
   return [...new Set([owner.name, bare, inProject, applicationOf(owner, bare, false)])]
 }
 
-/** An application of one unit or container also answers to the names of that. */
+/** A name that the main service shares with another part, such as that of their project, means them all. */
+const listInheritedNames = ([main, ...others]: readonly ServiceOwner[]): string[] => {
+  const ofOthers = others.flatMap(namesOf)
+  return main ? namesOf(main).filter((name) => others.length === 0 || ofOthers.includes(name)) : []
+}
+
 const describeApplication = (
-  application: Application,
-  all: readonly Application[],
+  application: JudgedApplication,
+  all: readonly JudgedApplication[],
   guest: MachineState,
 ): NamedService => {
-  const { id, name, checks, services } = application
+  const { id, name, checks, services, parts } = application
   const [owner] = services
   const hasNamesake = all.some((one) => one.id !== id && normalise(one.name) === normalise(name))
-  const names = [
-    name,
-    ...(hasNamesake ? [id] : []),
-    ...(owner && services.length === 1 ? namesOf(owner) : []),
-  ]
+  const names = [name, ...(hasNamesake ? [id] : []), ...listInheritedNames(services)]
   return {
     name,
     names,
@@ -58,6 +59,7 @@ const describeApplication = (
     owner,
     application: hasNamesake ? id : name,
     applicationId: id,
+    isRunning: owner && parts.every(({ kind, state }) => kind === 'check' || state === 'up'),
   }
 }
 
@@ -65,7 +67,7 @@ const isCalled = ({ names }: NamedService, name: string): boolean =>
   names.some((one) => normalise(one) === normalise(name))
 
 const listServicesIn = (app: App, guest: MachineState): NamedService[] => {
-  const all = app.applications.of(guest.site, machineKey(guest))
+  const all = app.applications.listOn(guest.site, machineKey(guest))
   const applications = all.map((one) => describeApplication(one, all, guest))
   const parts = ownersIn(app, guest).flatMap((owner): NamedService[] => {
     const names = namesOf(owner).filter((name) => !applications.some((one) => isCalled(one, name)))

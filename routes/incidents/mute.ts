@@ -1,5 +1,5 @@
 /** Sets and ends the mute of an object, for its page and for the chat. */
-import { isKeyOf, parseKey } from '../../lib/base/keys.ts'
+import { isKeyOf, keyOf, parseKey } from '../../lib/base/keys.ts'
 import type { Mute } from '../../lib/incidents/mutes.ts'
 import { describeSpan } from '../../views/incidents/leave-alone.ts'
 import { maintenanceOf } from '../checks/maintenance.ts'
@@ -7,7 +7,10 @@ import type { AppContext } from '../context.ts'
 import { recordSafetyChange } from '../safety/record-change.ts'
 import type { MuteScope } from './left-alone.ts'
 
-type App = Pick<AppContext, 'incidents' | 'checks' | 'clock' | 'config' | 'auditLog' | 'bus'>
+type App = Pick<
+  AppContext,
+  'incidents' | 'checks' | 'clock' | 'config' | 'auditLog' | 'bus' | 'applications'
+>
 type Person = { name: string; from: string }
 
 /** Names of checks ignore case, so their mutes are stored under one spelling. */
@@ -47,12 +50,13 @@ export const recordMute = (
   const moment = { now: app.clock.now(), timeZone: app.config.timeZone }
   const describe = (mute?: Mute): string => (mute ? describeSpan(mute, moment) : 'none')
   const key = `leave ${object} alone`
+  const name = app.applications.list().find(({ id }) => keyOf('application', id) === object)?.name
   recordSafetyChange(app, by, {
     key,
     before: describe(before),
     after: describe(after),
     target: object,
-    leftAlone: { object, span: after && describe(after) },
+    leftAlone: { object, name, span: after && describe(after) },
   })
 }
 

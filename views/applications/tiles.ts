@@ -1,3 +1,4 @@
+import { someOf } from '../../lib/base/format.ts'
 import { parseKey } from '../../lib/base/keys.ts'
 import { refIn } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -37,7 +38,8 @@ const OF_A_CHECK: Partial<Record<RingReading['is'], ApplicationState>> = {
   unsteady: 'degraded',
 }
 
-const findState = (reading: RingReading): ApplicationState => {
+/** The tiles, the ring and the chat all tell this state. */
+export const judgeReading = (reading: Omit<RingReading, 'place'>): ApplicationState => {
   const { application, is, guest, node } = reading
   if (isDown(reading)) return application?.state === 'degraded' ? 'degraded' : 'down'
   if (!application) return OF_A_CHECK[is] ?? 'unknown'
@@ -57,7 +59,7 @@ const toTile = (reading: RingReading): Tile => {
     name: application?.name ?? name,
     foundName: application?.foundName,
     href: application ? paths.app(application.id) : paths.check(name),
-    state: findState(reading),
+    state: judgeReading(reading),
     isHidden: !isShown(reading),
   }
 }
@@ -79,6 +81,20 @@ export const countStates = (tiles: readonly Tile[]): string =>
       return length > 0 ? `${length} ${state}` : []
     })
     .join(', ')
+
+/** Returns `Immich and Jellyfin are degraded.` for each of these states that a tile has. The names are not cleaned. */
+export const describeStates = (
+  tiles: readonly Pick<Tile, 'name' | 'state'>[],
+  states: readonly ApplicationState[],
+): string =>
+  states
+    .flatMap((state) => {
+      const names = tiles.filter((one) => one.state === state).map(({ name }) => name)
+      return names.length > 0
+        ? `${someOf(names, 6)} ${names.length > 1 ? 'are' : 'is'} ${state}.`
+        : []
+    })
+    .join(' ')
 
 type Hosted = Pick<JudgedApplication, 'site' | 'machine' | 'machineName'>
 

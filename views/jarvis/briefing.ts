@@ -14,6 +14,7 @@ import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
+import { describeStates, listTiles, type Tile } from '../applications/tiles.ts'
 import { describeDown } from '../checks/down.ts'
 import { judged } from '../checks/state.ts'
 import { sentenceOf } from '../cluster/headline.ts'
@@ -94,12 +95,23 @@ const describeNeed = ({ is, problem }: JarvisState, extra: PanelData): string =>
   return `I am afraid that I need your help with ${name}.`
 }
 
+const listShown = (snapshot: ClusterSnapshot, extra: PanelData): Tile[] =>
+  listTiles(snapshot, extra).filter(({ isHidden, state }) => !isHidden && state !== 'removed')
+
+const describeUnwell = (tiles: readonly Tile[]): string =>
+  describeStates(tiles, ['down', 'degraded'])
+
 /** A muted outage has no problem, so the verdict claims only what the readings show. */
 const describeCalm = (snapshot: ClusterSnapshot, extra: PanelData): string => {
   const lost = snapshot.nodes.filter(({ reach }) => reach !== 'online').length
   if (lost > 0) return `${count(lost, 'node')} ${lost === 1 ? 'is' : 'are'} not online.`
+  const tiles = listShown(snapshot, extra)
+  const unwell = describeUnwell(tiles)
+  if (unwell) return shown(unwell)
   const checks = judged(snapshot, extra).filter(({ check }) => check.origin !== 'environment')
-  return checks.length > 0 && checks.every(({ is }) => is === 'up')
+  return checks.length > 0 &&
+    checks.every(({ is }) => is === 'up') &&
+    tiles.every(({ state }) => state === 'up')
     ? 'All services are up.'
     : 'I have no outage to report.'
 }
@@ -177,7 +189,11 @@ export const writeBriefing = (
   if (outage) return { ...outage, state, greeting: '', need, news: '', others, past }
   const unseen = past.filter(({ at, isAside }) => !isAside && at > listener.lookedAt)
   const newest = unseen.find(({ incident }) => incident) ?? unseen[0]
-  const isAtEase = state.is === 'watching' && urgent.length === 0 && !extra.clearing?.length
+  const isAtEase =
+    state.is === 'watching' &&
+    urgent.length === 0 &&
+    !extra.clearing?.length &&
+    !describeUnwell(listShown(snapshot, extra))
   const remark = isAtEase ? REMARKS[Math.floor(now / days(1)) % REMARKS.length]! : ''
   const address = listener.address ? `, ${shown(listener.address)}` : ''
   return {

@@ -68,8 +68,8 @@ export const WORST_FIRST: readonly ReadingHealth[] = [
   'off',
 ]
 
-/** An application without a check goes red only with an incident. */
-const UNCHECKED_HEALTH: Record<ApplicationState, ReadingHealth> = {
+/** An application goes red only with a failed check or an incident. */
+const APPLICATION_HEALTH: Record<ApplicationState, ReadingHealth> = {
   up: 'up',
   degraded: 'unsteady',
   down: 'unsteady',
@@ -104,7 +104,7 @@ const readServices = (
         application,
       })
     else if (node && state !== 'removed') {
-      const is = node.planned ? 'off' : UNCHECKED_HEALTH[state]
+      const is = node.planned ? 'off' : APPLICATION_HEALTH[state]
       readings.push({ kind: 'unchecked', place, name, href, is, application, guest, node })
     }
   }
@@ -251,6 +251,11 @@ export const listAllReadings = (
   const readings = listPlaces(snapshot, extra)
   // The most urgent outage is marked last, so that a segment leads to its incident.
   for (const problem of listUrgent(extra).filter(isOutage).reverse()) markOutage(readings, problem)
+  // A passing check has refuted suspicions above, but it does not vouch for the other parts.
+  for (const reading of readings) {
+    const { is, application } = reading
+    if (is === 'up' && application) reading.is = APPLICATION_HEALTH[application.state]
+  }
   computed.set(extra, { snapshot, readings })
   return readings
 }

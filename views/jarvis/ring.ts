@@ -12,8 +12,10 @@ import { titleOf } from '../../lib/base/sentences/incidents.ts'
 import { isOutage } from '../../lib/base/sentences/problem.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { ApplicationState } from '../../lib/cluster/applications/types.ts'
 import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
+import { judgeReading } from '../applications/tiles.ts'
 import { shown } from '../components/safe-text.ts'
 import { arc, pointAt, spoke } from '../components/svg-arc.ts'
 import type { Html } from '../layout.ts'
@@ -40,11 +42,10 @@ const RADII = { services: 238, guests: 207, nodes: 172, cpu: 157, day: 116, core
 const NOON = -90
 const LETTER = 7.2
 
-const HEALTH_WORDS: Record<ReadingHealth, string> = {
+const HEALTH_WORDS: Record<Exclude<ReadingHealth, 'unsteady'>, string> = {
   up: 'up',
   off: 'off',
   unknown: 'no data',
-  unsteady: 'unsteady',
   affected: 'down because of another failure',
   cause: 'failing',
 }
@@ -64,7 +65,7 @@ const drawLink = ({ kind, is, href, title }: Link, size: RingSize, body: Html): 
 const drawService = (segment: Segment, label: Label | undefined, size: RingSize): Html => {
   const { is, href, name } = segment
   const d = traceArc(RADII.services, segment)
-  const title = `${shown(name)}: ${HEALTH_WORDS[is]}`
+  const title = `${shown(name)}: ${is === 'unsteady' ? judgeReading(segment) : HEALTH_WORDS[is]}`
   const [x, y] = pointAt(0, RADII.services + 10, NOON + (segment.from + segment.to) / 2)
   const leader = label?.isDisplaced
     ? html`<line x1="${x}" y1="${y}" x2="${label.x}" y2="${label.y}"/>`
@@ -191,10 +192,13 @@ const drawRepairs = ({ repairedToday, timeZone }: PanelData, size: RingSize): Ht
   )
 
 /** Without checks and applications, the guests are counted. */
-const listCounted = (readings: readonly RingReading[]): [noun: string, counted: RingReading[]] => {
+const listCounted = (
+  readings: readonly RingReading[],
+): [noun: string, counted: ApplicationState[]] => {
   const services = readings.filter(({ kind }) => kind === 'service' || kind === 'unchecked')
   const all = services.length > 0 ? services : readings.filter(({ kind }) => kind === 'guest')
-  return [services.length > 0 ? 'app' : 'guest', all.filter(({ is }) => is !== 'off')]
+  const states = all.map(judgeReading).filter((state) => state !== 'stopped' && state !== 'removed')
+  return [services.length > 0 ? 'app' : 'guest', states]
 }
 
 const summarise = (
@@ -202,10 +206,10 @@ const summarise = (
   problems: readonly PresentProblem[],
 ): string => {
   const [noun, counted] = listCounted(readings)
-  const down = counted.filter(isDown).length
+  const down = counted.filter((state) => state === 'down').length
   if (down > 0 && noun === 'app') return `${count(down, noun)} down`
   if (problems.some(isOutage)) return count(problems.length, 'problem')
-  const up = counted.filter(({ is }) => is === 'up').length
+  const up = counted.filter((state) => state === 'up').length
   return counted.length > 0 ? `${up} of ${count(counted.length, noun)} up` : ''
 }
 

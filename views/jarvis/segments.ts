@@ -45,9 +45,10 @@ const GROUPINGS: Grouping[] = [
 type Piece = Omit<Segment, keyof RingSpan>
 
 const merge = (readings: readonly RingReading[], name: string, href: string): Piece => {
-  const { guest, node } = readings[0]!
+  const { guest, node, application } = readings[0]!
   return {
     kind: readings.length === 1 ? readings[0]!.kind : 'service',
+    ...(application && readings.length === 1 && { application }),
     name,
     href,
     is: WORST_FIRST.find((health) => readings.some(({ is }) => is === health))!,

@@ -41,9 +41,12 @@ const detail = (text = ''): string => shown(withoutPaths(text))
 
 export const describeLeftAlone = (
   by: string,
-  { object, span }: NonNullable<Events['safety.changed']['leftAlone']>,
+  {
+    object,
+    span,
+    name = object.replace('/', ' '),
+  }: NonNullable<Events['safety.changed']['leftAlone']>,
 ): string => {
-  const name = object.replace('/', ' ')
   return span
     ? `${by} told Jarvis to leave ${name} alone ${span}.`
     : `${by} told Jarvis to look after ${name} again.`

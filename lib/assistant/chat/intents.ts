@@ -34,7 +34,13 @@ import { asksForNoChange, plainOf } from './intents/loose-orders.ts'
 import { readMemoryOrder } from './intents/memory-orders.ts'
 import type { QuestionSubject } from './intents/names.ts'
 import { createAnswerer } from './intents/one-message.ts'
-import { NO_ORDER, NOT_PLANNED, ONLY_WHOLE_GUEST, UNCHANGED } from './intents/order-replies.ts'
+import {
+  ALREADY_RUNNING,
+  NO_ORDER,
+  NOT_PLANNED,
+  ONLY_WHOLE_GUEST,
+  UNCHANGED,
+} from './intents/order-replies.ts'
 import { type OrderReading, readOrder } from './intents/orders.ts'
 import { refuseWrongDisk } from './intents/other-disk.ts'
 import { type FindablePage, pageNamedIn } from './intents/pages.ts'
@@ -377,6 +383,7 @@ const offering = (
 
 const answerOrder = ({ call, offers, why, language }: OrderReading): IntentAnswer => {
   if (call) return { intent: 'order', text: '', tainted: false, call }
+  if (why === 'running') return offering('offer', ALREADY_RUNNING, offers, language)
   if (why === 'wholeGuest') return offering('offer', ONLY_WHOLE_GUEST, offers, language)
   return offering(
     'offer',

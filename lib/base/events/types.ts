@@ -188,8 +188,8 @@ export type Events = { [Kind in keyof SiteEvents]: SiteEvents[Kind] & { site?: S
   'safety.changed': {
     key: string
     by: string
-    /** It is set for a mute, with the key of its object. Without `span`, the mute was ended. */
-    leftAlone?: { object: string; span?: string | undefined } | undefined
+    /** It is set for a mute, with the key of its object. An application also has its `name`. Without `span`, the mute was ended. */
+    leftAlone?: { object: string; name?: string | undefined; span?: string | undefined } | undefined
   }
   /** A conversation changed; turn 0 = the conversation itself. */
   /** A check was added or removed, or its status has changed. */

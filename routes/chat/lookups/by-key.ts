@@ -8,6 +8,7 @@ import { guestRef } from '../../../lib/base/sites.ts'
 import { guestByRef } from '../../../lib/cluster/sites/rows.ts'
 import type { ClusterSnapshot } from '../../../lib/cluster/state/types.ts'
 import type { Moment } from '../../../views/components/panel-state.ts'
+import type { RouteServices } from '../../context.ts'
 
 export const momentOf = ({ snapshot, timeZone }: Asked): Moment => ({ now: snapshot.now, timeZone })
 
@@ -23,4 +24,13 @@ export const labelOfKey = (snapshot: ClusterSnapshot, key: string): string => {
   const { kind, ref } = parseKey(key)
   const guest = kind === 'guest' && guestByRef(snapshot, ref)
   return guest ? guestLabel(guest) : `the ${kind} ${plainText(ref)}`
+}
+
+/** As `labelOfKey`, but an application has its name. */
+export const nameObject = (
+  { applications, cluster }: Pick<RouteServices, 'applications' | 'cluster'>,
+  key: string,
+): string => {
+  const application = applications.list().find(({ id }) => keyOf('application', id) === key)
+  return application ? plainText(application.name) : labelOfKey(cluster.snapshot(), key)
 }

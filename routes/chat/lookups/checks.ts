@@ -20,6 +20,12 @@ import { type JudgedCheck, judged, statusText, summaryOf } from '../../../views/
 import { responseText, uptimeOf, uptimeText } from '../../../views/checks/uptime.ts'
 import { extraOf, type PanelContext } from '../../cluster/panel-data.ts'
 import type { RouteServices } from '../../context.ts'
+import {
+  describeApplications,
+  describeApplicationsIn,
+  describeTile,
+  findTile,
+} from './applications.ts'
 import { describeOwner, faultsIn, listInside, unseenIn } from './inside.ts'
 
 export type ServiceContext = PanelContext & Pick<RouteServices, 'sites'>
@@ -73,18 +79,24 @@ export const describeService = (
   app: ServiceContext,
   world: IntentContext,
   service: NamedService,
-): string =>
-  [
-    ...describeChecks(app, world, ({ check }) => service.checks.includes(check.name)),
-    ...describeOwner(app, service),
-  ].join('\n\n') || 'This check was deleted.'
+): string => {
+  const tile = findTile(app, service)
+  return (
+    [
+      ...(tile ? [describeTile(tile)] : []),
+      ...describeChecks(app, world, ({ check }) => service.checks.includes(check.name)),
+      ...describeOwner(app, service),
+    ].join('\n\n') || 'This check was deleted.'
+  )
+}
 
-/** For the status of a guest: its checks, and what has failed in it. */
+/** For the status of a guest: its applications that are not up, its checks, and what has failed in it. */
 export const describeServicesIn = (
   app: ServiceContext,
   world: IntentContext,
   guest: GuestState,
 ): string[] => [
+  ...[describeApplicationsIn(app, guest)].filter(Boolean),
   ...describeChecks(
     app,
     world,
@@ -108,7 +120,12 @@ export const withChecks = (app: ServiceContext, ofNodes: Lookup): Lookup => {
     service: (asked, service) => describeService(app, asked, service),
     all(asked) {
       const checks = checksIn(asked)
-      const list = listOf(checks, asked.says('down offline failed failing broken'))
+      const list = [
+        describeApplications(app, asked),
+        listOf(checks, asked.says('down offline failed failing broken')),
+      ]
+        .filter(Boolean)
+        .join('\n\n')
       if (asked.says(words)) return list
       const nodes = forEach(asked.snapshot.nodes, (node) => ofNodes.node?.(asked, node))
       const faults = asked.snapshot.guests.flatMap((guest) => faultsIn(app, guest))

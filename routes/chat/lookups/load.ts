@@ -1,13 +1,14 @@
-/** Why a node or a guest is slow. */
+/** Why a node, a guest or an application is slow. */
 import { guestLabel, whileRunning } from '../../../lib/assistant/chat/lookups/guests.ts'
 import { type Asked, forEach, type Lookup } from '../../../lib/assistant/chat/lookups/lookup.ts'
 import { ifOnline } from '../../../lib/assistant/chat/lookups/nodes.ts'
-import { plainText } from '../../../lib/assistant/chat/lookups/saying.ts'
+import { type NamedService, plainText } from '../../../lib/assistant/chat/lookups/saying.ts'
 import { count, percent } from '../../../lib/base/format.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import { describeLoad, explainLoad } from '../../../lib/cluster/state/load.ts'
 import type { GuestState, NodeState } from '../../../lib/cluster/state/types.ts'
-import type { RouteServices } from '../../context.ts'
+import type { PanelContext } from '../../cluster/panel-data.ts'
+import { describeApplicationsIn, describeTile, findTile } from './applications.ts'
 
 /** A guest that uses this share of its own cores is held back by them. */
 const AT_ITS_LIMIT = 0.9
@@ -22,7 +23,8 @@ const describeGuest = (guest: GuestState): string => {
 const strainOf = ({ cpu = 0, ioWait = 0 }: NodeState): number => cpu + ioWait
 const busiestFirst = (a: NodeState, b: NodeState): number => strainOf(b) - strainOf(a)
 
-export const loadLookups = ({ cluster }: Pick<RouteServices, 'cluster'>): Lookup[] => {
+export const loadLookups = (app: PanelContext): Lookup[] => {
+  const { cluster } = app
   // The snapshot of a question may lack the guests that it is not about.
   const describeNode = (node: NodeState): string =>
     describeLoad(explainLoad(node, cluster.snapshot(), cluster.probes))
@@ -34,6 +36,25 @@ export const loadLookups = ({ cluster }: Pick<RouteServices, 'cluster'>): Lookup
     ifOnline(asked, node, () => `${plainText(node.name)}: ${describeNode(node)}`)
   const nodeOf = ({ snapshot }: Asked, guest: GuestState) =>
     snapshot.nodes.find(({ name }) => name === guest.node)
+  const ofGuest = (asked: Asked, guest: GuestState): string =>
+    whileRunning(asked, guest, () => {
+      const node = nodeOf(asked, guest)
+      const where = node
+        ? `. It runs on ${plainText(node.name)}.\n\n${plainText(node.name)}: ${describeNode(node)}`
+        : ''
+      return `${describeGuest(guest)}${where}`
+    })
+  const ofService = (asked: Asked, service: NamedService): string | undefined => {
+    const tile = findTile(app, service)
+    if (!tile?.node) return undefined
+    const { name, state, guest, node } = tile
+    // The load of its machine says nothing about an application that does not run.
+    if (state === 'stopped') return describeTile(tile)
+    const lead = state === 'up' ? '' : `${describeTile(tile)}\n\n`
+    return guest
+      ? `${lead}${plainText(name)} is in ${guestLabel(guest)}, so this is about that guest.\n\n${ofGuest(asked, guest)}`
+      : `${lead}${plainText(name)} is on ${plainText(node.name)}, so this is about that node.\n\n${ofNode(asked, node)}`
+  }
   return [
     {
       title: 'Bottlenecks',
@@ -47,13 +68,8 @@ export const loadLookups = ({ cluster }: Pick<RouteServices, 'cluster'>): Lookup
         forEach(asked.snapshot.nodes.toSorted(busiestFirst), (node) => ofNode(asked, node)),
       node: ofNode,
       guest: (asked, guest) =>
-        whileRunning(asked, guest, () => {
-          const node = nodeOf(asked, guest)
-          const where = node
-            ? `. It runs on ${plainText(node.name)}.\n\n${plainText(node.name)}: ${describeNode(node)}`
-            : ''
-          return `${describeGuest(guest)}${where}`
-        }),
+        [describeApplicationsIn(app, guest), ofGuest(asked, guest)].filter(Boolean).join('\n\n'),
+      service: ofService,
     },
   ]
 }

@@ -5,14 +5,14 @@ import type { Asked, Lookup } from '../../../lib/assistant/chat/lookups/lookup.t
 import { asLines, plainText, sentence } from '../../../lib/assistant/chat/lookups/saying.ts'
 import { age, dateTime } from '../../../lib/base/format.ts'
 import { keyOf } from '../../../lib/base/keys.ts'
-import { guestRef } from '../../../lib/base/sites.ts'
+import { guestRef, refIn } from '../../../lib/base/sites.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import { levels } from '../../../lib/safety/levels.ts'
 import type { RouteServices } from '../../context.ts'
 import { protectedObjectOf } from '../../http/find-or-404.ts'
-import { labelOfKey } from './by-key.ts'
+import { nameObject } from './by-key.ts'
 
-type App = Pick<RouteServices, 'stop' | 'safety' | 'incidents'>
+type App = Pick<RouteServices, 'stop' | 'safety' | 'incidents' | 'applications' | 'cluster'>
 
 export const safetyLookups = (app: App): Lookup[] => {
   const protection = (kind: 'guest' | 'node', id: string, label: string): string => {
@@ -22,14 +22,14 @@ export const safetyLookups = (app: App): Lookup[] => {
       ? `${label} is protected. ${sentence(found.why[0] ?? '')}`
       : `${label} is not protected.`
   }
-  const mutes = ({ timeZone, snapshot }: Asked, ...keys: string[]): string => {
+  const mutes = ({ timeZone }: Asked, ...keys: string[]): string => {
     const lines = app.incidents.mutes
       .list()
       .filter(({ object }) => keys.length === 0 || keys.includes(object))
       .map(({ object, until, repeats, madeBy }) => {
         const end =
           until === undefined ? 'until somebody ends it' : `until ${dateTime(until, timeZone)}`
-        return `${labelOfKey(snapshot, object)}: ${repeats ? 'in its maintenance window' : end}, by ${plainText(madeBy)}`
+        return `${nameObject(app, object)}: ${repeats ? 'in its maintenance window' : end}, by ${plainText(madeBy)}`
       })
     const none = keys.length > 0 ? 'It is not muted.' : 'Nothing is muted.'
     return lines.length > 0 ? asLines('Muted', lines) : none
@@ -74,16 +74,18 @@ export const safetyLookups = (app: App): Lookup[] => {
     },
     {
       title: 'Mutes',
-      words: 'mute muted silenced snoozed maintenance',
+      words: 'mute muted silenced snoozed maintenance left_alone',
       beside: 'alert alarm warning incident end expire until window',
       page: paths.incidents(),
       tainted: true,
       all: (asked) => mutes(asked),
-      service: (asked, { checks, guest }) =>
+      service: (asked, { checks, guest, node, applicationId }) =>
         mutes(
           asked,
           ...checks.map((name) => keyOf('check', name)),
+          keyOf('application', applicationId ?? ''),
           keyOf('guest', guest ? guestRef(guest) : ''),
+          keyOf('node', guest?.node ?? (node ? refIn(node.site, node.node) : '')),
         ),
       node: (asked, { name }) => mutes(asked, keyOf('node', name)),
       guest: (asked, g) => mutes(asked, keyOf('guest', guestRef(g)), keyOf('node', g.node)),

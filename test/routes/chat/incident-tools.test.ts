@@ -153,7 +153,7 @@ test('a complaint gets the outage with its change, and an unknown name is not th
   assert.not.match(buttonsOf(order).join(), 'restart pve')
 })
 
-test('"stop it" means the Docker container that crashes, and not its guest', async () => {
+test('"stop it" means the application that crashes, and not its guest', async () => {
   demo = await openCheckedDemo({ level: 1 })
   demo.scenarios.on('docker-loop', 'uptime-kuma')
   await demo.pass(minutes(8), () =>
@@ -161,7 +161,7 @@ test('"stop it" means the Docker container that crashes, and not its guest', asy
   )
   assert.match(
     buttonsOf(await ask('the page is gone again', 'just stop it for now'))[0],
-    /uptime-kuma in 103/,
+    /Uptime Kuma in 103/,
   )
 })
 

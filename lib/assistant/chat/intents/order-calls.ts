@@ -140,12 +140,10 @@ export const serviceCallOf = (
   const machine = guest ?? node
   if (!machine || !owner) return undefined
   const place = machine.kind === 'node' ? { node: machine.node } : { vmid: machine.vmid }
-  if (application && verb === 'reboot')
+  if (application && (verb === 'reboot' || verb === 'start'))
     return { tool: 'application_restart', args: { ...place, application } }
-  if (application && verb === 'shutdown')
+  if (application && (verb === 'shutdown' || verb === 'force'))
     return { tool: 'application_stop', args: { ...place, application } }
-  if (application && verb === 'start' && owner.kind === 'unit')
-    return { tool: 'application_restart', args: { ...place, application } }
   if (owner.kind === 'unit')
     return verb === 'reboot'
       ? { tool: 'guest_unit_restart', args: { ...place, unit: owner.name } }

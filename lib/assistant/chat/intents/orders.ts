@@ -26,7 +26,7 @@ export type OrderReading = {
   /** Orders that would run, in the language of the message. For buttons. */
   offers: string[]
   /** Why it did not run, as a key of the texts. */
-  why?: 'unsure' | 'later' | 'wholeGuest'
+  why?: 'unsure' | 'later' | 'wholeGuest' | 'running'
 }
 
 const MAX_LENGTH = 120
@@ -203,7 +203,9 @@ const readTargets = (
     ((exact.length === 0 || isOfCheck) && readService(name, verb, { ...grammar, services }))
   if (ofService) return isUnclear ? { ...ofService, call: undefined } : ofService
   const ofApplication =
-    verb === 'reboot' && !kind && readAmbiguousRestart(name, exact, words, grammar)
+    !kind &&
+    ((verb === 'reboot' && readAmbiguousRestart(name, exact, words, grammar)) ||
+      (verb === 'start' && readNamesakeStart(name, exact, grammar)))
   if (ofApplication) return isUnclear ? { ...ofApplication, call: undefined } : ofApplication
   const callFor = (target: OrderTarget): OrderCall | undefined => {
     const { site } = target.kind === 'node' ? target.node : target.guest
@@ -303,6 +305,24 @@ const readAmbiguousRestart = (
   }
 }
 
+/** A guest that runs cannot be started, so the order means the application of the same name in it. */
+const readNamesakeStart = (
+  name: string,
+  [target, other]: readonly OrderTarget[],
+  grammar: Grammar,
+): OrderReading | undefined => {
+  if (other || target?.kind !== 'guest' || target.guest.condition !== 'running') return undefined
+  const services = grammar.services.filter(
+    ({ application, isRunning, guest, names }) =>
+      application &&
+      !isRunning &&
+      guest &&
+      guestRef(guest) === guestRef(target.guest) &&
+      names.some((one) => squeeze(one) === squeeze(name)),
+  )
+  return readService(name, 'start', { ...grammar, services })
+}
+
 /** What a service cannot do itself is offered for its guest. */
 const OF_ITS_GUEST = /^(backup|snapshot|test|update|images|rehearse|mute|unmute)$/
 
@@ -335,7 +355,18 @@ const readService = (
     const offers = [wordsFor(verb, full.id, undefined, language)]
     return { language, call: { tool: 'space_free', args }, offers }
   }
-  const found = findServices(snapshot, services, name).flatMap(
+  const named = findServices(snapshot, services, name)
+  // The tool that starts an application would interrupt one that runs.
+  if (verb === 'start' && named.length === 1 && named[0]!.application && named[0]!.isRunning) {
+    const restart = wordsFor(
+      'reboot',
+      serviceName(snapshot, named[0]!, true, 'reboot'),
+      undefined,
+      language,
+    )
+    return { language, offers: [restart], why: 'running' }
+  }
+  const found = named.flatMap(
     (one, _, { length }): { call: OrderCall | undefined; offer: string }[] => {
       const { guest, owner } = one
       const own = serviceCallOf(verb, one)

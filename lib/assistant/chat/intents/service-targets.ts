@@ -39,7 +39,7 @@ export const findServices = (
   return services.filter(({ checks }) => checks.length > 0).filter(isIn(said))
 }
 
-/** For a button. `isInGuest`: the order needs its machine too. Only a restart and a mute act on a whole application. */
+/** For a button. `isInGuest`: the order needs its machine too. Starts, stops, restarts and mutes act on a whole application. */
 export const serviceName = (
   snapshot: ClusterSnapshot,
   { name, guest, node, owner, application }: NamedService,
@@ -53,5 +53,5 @@ export const serviceName = (
     machine.site,
     refIn(machine.site, machine.vmid ?? machine.name),
   )
-  return `${(/^reboot$|mute$/.test(verb) && application) || owner.name} ${node ? 'on' : 'in'} ${place}`
+  return `${(/^(start|shutdown|force|reboot)$|mute$/.test(verb) && application) || owner.name} ${node ? 'on' : 'in'} ${place}`
 }

@@ -71,6 +71,13 @@ const listGuests = (asked: Asked): string => {
   return `${some.length} of ${counted} ${some.length === 1 ? 'is' : 'are'} ${word}${names}.${but}`
 }
 
+/** "Is anything down?" names no kind of object, so it asks about applications too. */
+const listAnything = (asked: Asked): string => {
+  const isOpen = asked.has('on', 'off') && !asked.has('guest', 'vm', 'ct', 'machine')
+  const applications = isOpen && asked.describeApplications?.(asked)
+  return withGuestAge(asked, [applications, listGuests(asked)].filter(Boolean).join(' '))
+}
+
 /** A fact of one guest, and of all that have it. */
 const fact = (
   say: (guest: GuestState, asked: Asked) => string | undefined,
@@ -104,12 +111,10 @@ export const guestLookups: Lookup[] = [
     isByKind: true,
     page: paths.guests(),
     all: (asked) =>
-      asked.has('node') && !asked.has('guest', 'vm', 'ct')
-        ? undefined
-        : withGuestAge(asked, listGuests(asked)),
+      asked.has('node') && !asked.has('guest', 'vm', 'ct') ? undefined : listAnything(asked),
     node: (asked) =>
       asked.has('guest', 'vm', 'ct', 'machine') || asked.says(`${WHAT_IS_ON} anything inside`)
-        ? withGuestAge(asked, listGuests(asked))
+        ? listAnything(asked)
         : undefined,
   },
   {

@@ -1,13 +1,14 @@
-/** What has happened: tasks of Proxmox, and events. */
+/** What has happened: tasks of Proxmox, work on applications, and events. */
 import { days, hours, isFresh } from '../../../base/clock.ts'
 import { age, count, dateTime, duration, timeOfDay } from '../../../base/format.ts'
 import { keyOf } from '../../../base/keys.ts'
 import { guestRef } from '../../../base/sites.ts'
 import { paths } from '../../../base/urls.ts'
 import type { GuestState, TaskState } from '../../../cluster/state/types.ts'
+import { normalise } from '../intents/names.ts'
 import { isIn, lastHours } from '../intents/spans.ts'
 import type { Asked, Lookup } from './lookup.ts'
-import { asLines, joinNames, plainText, withAge } from './saying.ts'
+import { asLines, joinNames, type NamedService, plainText, withAge } from './saying.ts'
 
 const nameOf = (t: TaskState): string =>
   `${plainText(t.type)}${t.object ? ` ${plainText(t.object)}` : ''} on ${plainText(t.node)}`
@@ -22,17 +23,24 @@ export const describeTask = (t: TaskState, { snapshot: { now }, requesterOf }: A
 export const isOfGuest = (t: TaskState, g: GuestState): boolean =>
   t.site === g.site && t.object === String(g.vmid)
 
-/** Words of a question, and the types of tasks that they mean. */
+/** Words of a question, and the types of tasks and the verbs of actions that they mean. */
 const TYPES = [
   ['migration migrated moved', /migrate/],
   ['stopped shut', /stop|shutdown/],
   ['started restarted rebooted', /start|reboot/],
 ] as const
 
+const findType = (asked: Asked): RegExp => TYPES.find(([words]) => asked.says(words))?.[1] ?? /./
+
+const findTasks = (asked: Asked, isMeant: (task: TaskState) => boolean): TaskState[] => {
+  const { tasks, now } = asked.snapshot
+  const type = findType(asked)
+  return tasks.filter((t) => isMeant(t) && type.test(t.type) && isIn(asked.span, t.end ?? now))
+}
+
 const listTasks = (asked: Asked, isMeant: (task: TaskState) => boolean): string => {
-  const { tasks, parts, now } = asked.snapshot
-  const [, type = /./] = TYPES.find(([words]) => asked.says(words)) ?? []
-  const all = tasks.filter((t) => isMeant(t) && type.test(t.type) && isIn(asked.span, t.end ?? now))
+  const { parts, now } = asked.snapshot
+  const all = findTasks(asked, isMeant)
   const lines = (some: TaskState[]) => some.map((t) => describeTask(t, asked))
   const failed = lines(all.filter(({ outcome }) => outcome === 'failed'))
   const running = lines(all.filter(({ outcome }) => outcome === 'running'))
@@ -49,6 +57,40 @@ const listTasks = (asked: Asked, isMeant: (task: TaskState) => boolean): string 
   }
   return withAge(parts.tasks, now, text())
 }
+
+/** Proxmox has no task for work inside a guest, but a stop of the guest also stops its applications. */
+const tellWho = (asked: Asked, service: NamedService): string | undefined => {
+  if (!asked.says('who')) return undefined
+  const { guest, name } = service
+  const type = findType(asked)
+  const works = (asked.listWorks?.(service) ?? [])
+    .filter(({ at, verbs }) => isIn(asked.span, at) && verbs.some((verb) => type.test(verb)))
+    .map(({ at, text }) => `${age(at, asked.snapshot.now)} ago: ${text}`)
+  const tasks = guest ? findTasks(asked, (task) => isOfGuest(task, guest)) : []
+  const lists = [
+    works.length > 0 && asLines(plainText(name), works, 8),
+    tasks.length > 0 &&
+      asLines(
+        'Tasks of its guest',
+        tasks.map((task) => describeTask(task, asked)),
+        8,
+      ),
+  ]
+  return (
+    lists.filter(Boolean).join('\n\n') ||
+    `I have no record of that for ${plainText(name)}. I do not see who acts in a shell.`
+  )
+}
+
+/** A guest often bears the name of its application, and a question about that name means both. */
+const findNamesake = ({ services = [] }: Asked, guest: GuestState): NamedService | undefined =>
+  services.find(
+    (one) =>
+      one.applicationId &&
+      one.guest &&
+      guestRef(one.guest) === guestRef(guest) &&
+      normalise(one.name).startsWith(normalise(guest.name)),
+  )
 
 const MAX_EVENTS = 12
 
@@ -87,7 +129,12 @@ export const recordLookups: Lookup[] = [
     tainted: true,
     all: (asked) => listTasks(asked, () => true),
     node: (asked, { name }) => listTasks(asked, ({ node }) => node === name),
-    guest: (asked, guest) => listTasks(asked, (task) => isOfGuest(task, guest)),
+    guest(asked, guest) {
+      const namesake = findNamesake(asked, guest)
+      const who = namesake && asked.listWorks?.(namesake).length && tellWho(asked, namesake)
+      return who || listTasks(asked, (task) => isOfGuest(task, guest))
+    },
+    service: tellWho,
   },
   {
     title: 'Events',

@@ -10,6 +10,7 @@ import type { NodeMachineState } from '../../../cluster/state/machines.ts'
 import type {
   ClusterSnapshot,
   GuestState,
+  NodeState,
   SourceStatus,
   TaskState,
   Use,
@@ -45,6 +46,8 @@ export type NamedService = {
   /** It stands for a whole application, which `application_restart` finds by this name or id. */
   application?: string | undefined
   applicationId?: string | undefined
+  /** All units and containers of that application were running at the last look. */
+  isRunning?: boolean | undefined
 }
 
 /** What the page of an incident says, as Markdown, and the pages that help with it. */
@@ -64,11 +67,18 @@ export type IncidentCard = {
   hasDiagnosis: boolean
 }
 
+/** The site and the node that a question is about. */
+export type ApplicationScope = { isInSite(key: string): boolean; node?: NodeState | undefined }
+
 export type IntentContext = {
   services?: readonly NamedService[] | undefined
   /** As Markdown: the checks and the state of a service. */
   describeService?(world: IntentContext, service: NamedService): string
   describeServicesIn?(world: IntentContext, guest: GuestState): string[]
+  /** As Markdown: the applications that are down, degraded or stopped. It is empty if there are none. */
+  describeApplications?(scope: ApplicationScope): string
+  /** As Markdown: who has stopped, started or otherwise worked on the application of a service, the newest first. */
+  listWorks?(service: NamedService): readonly { at: number; text: string; verbs: string[] }[]
   /** The person or script for whom Jarvis has started a task. */
   requesterOf?(task: TaskState): string | undefined
   /** As Markdown: all projects, or those with this risk. */

@@ -15,7 +15,7 @@ import { type IntentContext, joinNames, plainText, withAge } from './saying.ts'
 import { describeStores } from './stores.ts'
 
 /** State of the cluster. Always includes problems, so that "online" is not read as "healthy". */
-const overall = (world: IntentContext): string => {
+const overall = (world: Asked): string => {
   const { snapshot } = world
   const { nodes, guests, parts, now } = snapshot
   if (nodes.length === 0) return withAge(parts.resources, now, 'I see no nodes.')
@@ -29,9 +29,10 @@ const overall = (world: IntentContext): string => {
       : `${nodes.length > 1 ? `All ${nodes.length} nodes are` : `${count(nodes.length, 'node')} is`} online.`,
     ofEachSite(snapshot, describeQuorum),
     `${up} of ${count(real.length, 'guest')} run${up === 1 ? 's' : ''}.`,
+    world.describeApplications?.(world),
     describeProblems(world),
   ]
-  return withAge(parts.resources, now, says.join(' '))
+  return withAge(parts.resources, now, says.filter(Boolean).join(' '))
 }
 
 const describeQuorum = ({
