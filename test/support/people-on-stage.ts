@@ -5,6 +5,7 @@ import { checkShape } from '../../lib/base/config/checks.ts'
 import { alice } from './cast.ts'
 import { followMoved } from './moved.ts'
 import type { Stage } from './stage.ts'
+import { openVisitor } from './visitor.ts'
 
 const origin = 'http://localhost'
 
@@ -20,7 +21,12 @@ export const browserOf = async ({ auth }: Stage, site: Site, name = alice.name, 
   }
   const post = (path: string, fields: Record<string, string> = {}) =>
     ask(path, { method: 'POST', body: new URLSearchParams(fields) })
-  return { ask, post, read: async (path: string) => (await ask(path)).text() }
+  /** Opens one session, which follows redirects and so sees the outcome of its forms. */
+  const visit = () => {
+    const { secret } = auth.sessions.open({ accountId, address: '', browser: '' })
+    return openVisitor(site.request, origin, `jv_session=${secret}`)
+  }
+  return { ask, post, visit, read: async (path: string) => (await ask(path)).text() }
 }
 
 export type Browser = Awaited<ReturnType<typeof browserOf>>

@@ -130,7 +130,10 @@ actions('a page that is requested as its action ends reloads itself', async ({ j
   const page = await (await jarvis.get('/guests/303', 'alice', 'text/html')).text()
   assert.is(jarvis.cluster.guest(303)?.condition, 'stopped')
   assert.match(page, /class="subject"><[^>]+g-well/, 'it shows the state at its request')
-  assert.match(page, /class="under-way".*hx-trigger="actions from:#feed/)
+  assert.match(page, 'class="under-way"')
+  const fresh = await (await jarvis.get('/guests/303', 'alice', 'text/html')).text()
+  const [shown, present] = [page, fresh].map((one) => /data-revision="(\w+)"/.exec(one)![1])
+  assert.is.not(shown, present, 'its revision tells the browser that it is out of date')
 })
 
 actions(

@@ -8,6 +8,7 @@ import { butler } from '../../support/actions.ts'
 import { openChecked } from '../../support/checked-stage.ts'
 import { approveIn } from '../../support/people-on-stage.ts'
 import { stageSuite } from '../../support/stage.ts'
+import { readField, readOutcome } from '../../support/visitor.ts'
 
 const { test, open } = stageSuite('reading and editing files', { hasFiles: true })
 
@@ -130,15 +131,15 @@ test('the owner edits the file from its incident, and a refusal keeps what he ha
   const { passage } = await (
     await alice.ask(editor, { headers: { accept: 'application/json' } })
   ).json()
-  const save = (word) =>
-    alice.post(paths.fileEditor('303'), {
-      path,
-      passage,
-      replacement: passage.replace('timeuot', word).replaceAll('\n', '\r\n'),
-    })
-  const refused = await save('patience\u200b')
-  assert.is(refused.status, 409)
-  assert.match(await refused.text(), /invisible character.*patience/s)
+  const type = (word) => ({
+    path,
+    passage,
+    replacement: passage.replace('timeuot', word).replaceAll('\n', '\r\n'),
+  })
+  const save = (word) => alice.post(paths.fileEditor('303'), type(word))
+  const refused = await alice.visit().post(editor, paths.fileEditor('303'), type('patience\u200b'))
+  assert.match(readOutcome(refused), 'invisible character')
+  assert.match(readField(refused, 'replacement')[0], 'patience')
   const opened = (await save('cancelled')).headers.get('location')
   const card = await alice.ask(opened, {
     method: 'POST',
