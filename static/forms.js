@@ -100,20 +100,20 @@
     return form.isConnected && (form.dataset.refused === '' || now !== before)
   }
   /** @type {HTMLElement | undefined} */
-  let loginNotice
+  let loginToast
   /** @param {Event} event It would lead to the login, and the server keeps only input that was sent. */
   const stayWithInput = (event) => {
     if (![...edited].some(hasInput)) return
     event.preventDefault()
-    if (loginNotice?.isConnected) return
+    if (loginToast?.isConnected) return
     const link = { href: '/login', target: '_blank', textContent: 'Log in again in a new tab' }
-    loginNotice = showFailure(
+    loginToast = showFailure(
       'Your login has ended, but your input is still here. ',
       Object.assign(document.createElement('a'), link),
       ', and then send the form.',
     )
   }
-  document.addEventListener('htmx:sse:after:connection', () => loginNotice?.remove())
+  document.addEventListener('htmx:sse:after:connection', () => loginToast?.remove())
   document.addEventListener('loggedout', stayWithInput)
   document.addEventListener('htmx:after:request', (event) => {
     const { request, response } = event.detail.ctx

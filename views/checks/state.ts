@@ -72,8 +72,8 @@ export const judged = ({ guests, nodes }: ClusterSnapshot, extra: PanelData): Ju
   const byRef = new Map(guests.map((guest) => [guestRef(guest), guest]))
   const byName = new Map(nodes.map((node) => [node.name, node]))
   // A guest that is left alone has no problem, but it still has its incident.
-  const troubles = [...(extra.problems ?? []), ...(extra.incidents?.open ?? [])]
-  const alarmed = new Set(troubles.flatMap((one) => (one.severity === 'crit' ? one.object : [])))
+  const reported = [...(extra.problems ?? []), ...(extra.incidents?.open ?? [])]
+  const alarmed = new Set(reported.flatMap((one) => (one.severity === 'crit' ? one.object : [])))
   return checks
     .map((state): JudgedCheck => {
       const guest = byRef.get(state.check.guest ?? '')

@@ -102,7 +102,7 @@ test('another session does not get the secret, and a stranger gets nothing kept'
   )
 })
 
-test('the refusal of an object that is gone leaves the form of its neighbour as it is', async ({
+test('the refusal of an object that is gone leaves the form of its neighbour unchanged', async ({
   jarvis,
 }) => {
   jarvis.auth.hosts.accept({ kind: 'name', value: 'nas.lan', tellsVisitors: false })

@@ -41,13 +41,13 @@ import {
   whyNodeFolderStays,
 } from './node-folders.ts'
 import {
-  AS_IT_IS,
   CLOSED,
   EMPTY_FOLDERS,
   KEEP_DIFFERENCES,
   LOAD_HOST_NAME,
   MOVE_FOLDERS,
   SET_TIMES,
+  UNCHANGED,
 } from './scripts.ts'
 import { listStoreParts, requireWholeStore } from './split-store.ts'
 
@@ -244,7 +244,7 @@ export const baselineKind: TrialKind<BaselinePart> = {
       notes.push(
         `${error.message} Jarvis puts back only the former owner and mode of ${someOf(closedToo)}.`,
       )
-      return gather(closedToo.map((path) => `${AS_IT_IS}:${path}`)).catch((second) => {
+      return gather(closedToo.map((path) => `${UNCHANGED}:${path}`)).catch((second) => {
         throw second?.details?.rule === 'no-source' ? error : second
       })
     })

@@ -13,7 +13,7 @@ import { REQUIRE_UNWRITTEN } from './split-store.ts'
 export const CLOSED = 'closed'
 
 /** With this in the place of HOW, a changed file keeps its present content. */
-export const AS_IT_IS = 'present'
+export const UNCHANGED = 'present'
 
 /**
  * Prints the rows of the groups on its input. A file that keeps its content only gets its owner and mode, so it
@@ -26,7 +26,7 @@ const CHOOSE = `choose() {
     END {
       for (row = 1; row <= count; row++) {
         $0 = chosen[row]
-        if ($1 == "changed" && ("${AS_IT_IS}:" $3) in wanted) $13 = ($3 in may_open) ? "${AS_IT_IS}" : "none"
+        if ($1 == "changed" && ("${UNCHANGED}:" $3) in wanted) $13 = ($3 in may_open) ? "${UNCHANGED}" : "none"
         print
       }
     }' - rows
@@ -65,7 +65,7 @@ const BUILD = `build() {
         fcopy) mv "copy$path" "$new" ;;
         fbackup) [ "$(stat -c '%s %Y' "$fetched$path")" = "$size $time" ] && mv "$fetched$path" "$new" &&
           { [ "$sum" = - ] || [ "$(md5sum <"$new")" = "$sum  -" ]; } ;;
-        f${AS_IT_IS}) (enter "\${path%/*}" && copy_to "./\${path##*/}" "$new") && [ ! -L "$new" ] ;;
+        f${UNCHANGED}) (enter "\${path%/*}" && copy_to "./\${path##*/}" "$new") && [ ! -L "$new" ] ;;
         fnone) false ;;
         fimage) cp -pP "$member" "$new" ;;
         *) [ ! -L "$folder/unpacked/$member" ] && mv "$folder/unpacked/$member" "$new" &&
