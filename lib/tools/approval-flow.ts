@@ -361,14 +361,16 @@ export const createApprovalFlow = (options: Options) => {
     deny(id: number, by: Requester) {
       requireDecider(by)
       approvals.deny(id, by.name)
-      const { tool, args, target } = approvals.find(id)!
+      const { tool, args, target, askedBy, askedKind } = approvals.find(id)!
+      // Leaving the page of one's own question ends it too.
+      const isOwn = askedKind === 'person' && askedBy === by.name
       auditLog.write({
         ...auditEntry({ tool, args, target }, by),
         verdict: 'refuse',
         rule: 'approval',
         outcome: 'refused',
         approval: id,
-        reason: `${by.name} denied it.`,
+        reason: `${by.name} ${isOwn ? 'did not confirm' : 'denied'} it.`,
       })
       announceEnd(id, by.name)
     },

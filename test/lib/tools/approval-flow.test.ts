@@ -133,6 +133,19 @@ requester('a denied request is not run, and the machine is told who denied it', 
   assert.equal(jarvis.writes, [])
 })
 
+requester('the end of one’s own question is not logged as a denial', async (t) => {
+  const jarvis = await open(t, withDns)
+  for (const caller of [person, butler]) {
+    const { approval } = await jarvis.tools.call(shutdown(302, { caller }))
+    jarvis.tools.deny(approval!.id, person)
+  }
+  const refusals = jarvis.audit().filter(({ verdict }) => verdict === 'refuse')
+  assert.equal(refusals.map(({ reason }) => reason).sort(), [
+    'alice denied it.',
+    'alice did not confirm it.',
+  ])
+})
+
 requester('nothing runs if the target has changed since the card was opened', async (t) => {
   const jarvis = await open(t, withDns)
   const { approval } = await jarvis.tools.call(shutdown(302))
