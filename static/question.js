@@ -132,6 +132,8 @@ const renewPage = async (isSuccess) => {
   const saved = isSuccess ? opener.closest('form') : null
   saved?.removeAttribute('data-refused')
   saved?.reset()
+  // After Enter, the focus is in a field, which would keep the old values through the update.
+  if (saved?.contains(document.activeElement)) opener.focus({ preventScroll: true })
   /** @type {{ hasActed: boolean, done?: Promise<void> }} */
   const detail = { hasActed: true }
   document.dispatchEvent(new CustomEvent('outdated', { detail }))
@@ -208,6 +210,13 @@ const showAnswer = async (control, request) => {
     control.ariaBusy = null
   }
 }
+
+// A form whose tick differs from its plan runs nothing: it gets the question for the other plan.
+dialog.addEventListener('change', (event) => {
+  const box = /** @type {HTMLInputElement} */ (event.target)
+  if (box.id !== 'approval-option' || box.checked === box.defaultChecked) return
+  showAnswer(box, () => send(box.form, box.form.querySelector('#approval-verb')))
+})
 
 /**
  * @param {HTMLFormElement} form

@@ -54,6 +54,19 @@ forms('leaving unsaved text warns', async (t) => {
   assert.match(await page.inputValue('#text'), '# mine')
 })
 
+forms('the button of another form warns of unsaved text too', async (t) => {
+  const { page } = await sitDown(t.browser, t.jarvis, paths.alerts())
+  await page.click('#new-webhook > summary')
+  await page.click('#new-webhook-name')
+  await page.keyboard.type('mine')
+  const asked = page
+    .waitForEvent('dialog')
+    .then((dialog) => dialog.dismiss().then(() => dialog.type()))
+  await page.click('.quiet-hours .btn', { noWaitAfter: true })
+  assert.is(await asked, 'beforeunload')
+  assert.match(await page.inputValue('#new-webhook-name'), 'mine')
+})
+
 forms('two clicks make one token, and revoking it asks', async (t) => {
   const { page } = await sitDown(t.browser, t.jarvis, paths.users())
   let requests = 0

@@ -36,7 +36,7 @@ export const httpsPage = (m: HttpsPage): SettingsPart =>
 const state = ({ isOn }: HttpsPage): Html =>
   html`<p>${glyph(isOn ? 'well' : 'off')} ${
     isOn
-      ? 'HTTPS is on. Plain HTTP on the same port serves only the wall, the status page, push checks and tokens that only read.'
+      ? 'HTTPS is on. For other machines, plain HTTP on the same port serves only the wall, the status page, push checks and tokens that only read.'
       : 'HTTPS is off, so you can log in only on this machine or through an accepted proxy.'
   }</p>`
 

@@ -69,11 +69,12 @@ ${formLinks([
 
 const canBuild = ({ mayAct, text, file }: FilePage): boolean => mayAct && text === file.text
 
+/** A text that was only checked is as unsaved as a refused one. */
 const editor = ({ file, text, mayAct, script }: FilePage): Html =>
   block(
     'yaml',
     'File',
-    html`<form method="post" action="${paths.environmentFile(file.name)}">
+    html`<form method="post" action="${paths.environmentFile(file.name)}"${text === file.text ? '' : html` data-refused`}>
 <input type="hidden" name="version" value="${file.version}" data-refill="sent">
 <label class="unseen" for="text">The text of ${file.name}.yaml</label>
 <textarea id="text" name="text" rows="28" spellcheck="false" autocomplete="off" autocapitalize="off" wrap="off"

@@ -101,4 +101,14 @@ files('who only looks can read and check, not change', async ({ site }) => {
     assert.is((await site.ask(`/environments${path}`, viewer)).status, 403, path)
 })
 
+files('a text that was only checked still counts as unsaved', async ({ site }) => {
+  const body = new URLSearchParams({ text: 'lifetime: 4h' })
+  const checked = await site.ask('/environments/scratch/file/check', {
+    method: 'POST',
+    body,
+    headers: { accept: 'text/html' },
+  })
+  assert.match(await checked.text(), 'action="/environments/scratch/file" data-refused')
+})
+
 files.run()
