@@ -138,7 +138,8 @@ live('the internal name of a conversation opens nothing, not even for its owner'
     other.leave()
     const list = await follow(jarvis, '/live?panels=nothing', as)
     await until(() => list.over)
-    assert.not.match(list.text, 'alice')
+    // A page names its own reader.
+    assert.not.match(list.text.replace(`data-who="${as}"`, ''), 'alice')
   }
   hers.leave()
 })
