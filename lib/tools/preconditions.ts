@@ -104,7 +104,9 @@ export const requirePossible = (
   const { whyNot, code, notForMachines, label } = prepared
   if (whyNot !== undefined)
     throw new AppError('conflict', whyNot, {
-      ...(code !== 'nothing-to-mend' && { next: `Check the state of ${label}.` }),
+      // A person has the state on the page, and the reason is often an entry of the form.
+      ...(kind !== 'person' &&
+        code !== 'nothing-to-mend' && { next: `Check the state of ${label}.` }),
       code,
       details: { rule: 'state' },
     })

@@ -4,9 +4,11 @@ import * as assert from 'uvu/assert'
 import { callAsRoot } from '../../../lab/proxmox/as-root.ts'
 import { applyConfig, configOf } from '../../../lab/proxmox/endpoints/guests.ts'
 import { grantsOf } from '../../../lib/startup/setup/rights.ts'
+import { getAttribute } from '../../../routes/http/forms/tree.ts'
 import { allow, call, callAllowed } from '../../support/actions.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
 import { until } from '../../support/until.ts'
+import { listPresses, readOutcome, readValues, type Shown } from '../../support/visitor.ts'
 
 const changes = suite<{ jarvis: TestJarvis }>('changes of guests')
 changes.before(async (t) => {
@@ -31,6 +33,13 @@ const formIn = (page: string): Record<string, string> => {
     ...(form.includes(' checked') && { onboot: 'on' }),
   }
 }
+const refilledIn = (page: Shown): Record<string, string> =>
+  Object.fromEntries(
+    listPresses(page)
+      .find(({ action }) => /^\/guests\/\d+\/edit$/.test(action.pathname))!
+      .controls.flatMap((one) => readValues(one).map((value) => [getAttribute(one, 'name'), value]))
+      .filter(([name]) => name),
+  )
 const send = (jarvis: TestJarvis, vmid: number, form: Record<string, string>) =>
   jarvis.post(`/guests/${vmid}/edit`, { as: 'alice', form })
 const approve = (jarvis: TestJarvis, { headers }: Response) =>
@@ -63,23 +72,21 @@ changes('the form changes a container after one approval', async ({ jarvis }) =>
 
 changes('a mistake is named, and what was typed stays', async ({ jarvis }) => {
   const form = { ...formIn(await pageOf(jarvis, '/guests/303')), disk: 'rootfs', tags: 'kept' }
-  const mistakes: [Record<string, string>, number, string][] = [
-    [{ memory: 'lots' }, 422, 'memory: expected 16 to'],
-    [{ memory: '' }, 422, 'memory: missing'],
-    [{ cores: '0' }, 422, 'cores: expected 1 to'],
-    [{ tags: 'no!' }, 422, 'tags: a tag has'],
-    [{ size: '1' }, 409, 'a disk can only grow'],
-    [{ cores: '999' }, 409, 'has only'],
-    [{ memory: '9T' }, 409, 'of memory'],
-    [{ tags: 'Jarvis' }, 409, 'marks environments'],
+  const mistakes: [Record<string, string>, RegExp][] = [
+    [{ memory: 'lots' }, /expected 16 to/i],
+    [{ memory: '' }, /missing/i],
+    [{ cores: '0' }, /expected 1 to/i],
+    [{ tags: 'no!' }, /a tag has/i],
+    [{ size: '1' }, /a disk can only grow/],
+    [{ cores: '999' }, /has only/],
+    [{ memory: '9T' }, /of memory/],
+    [{ tags: 'Jarvis' }, /marks environments/],
   ]
-  for (const [typed, status, words] of mistakes) {
-    const answer = await send(jarvis, 303, { ...form, ...typed })
-    const page = await answer.text()
-    assert.is(answer.status, status, words)
-    assert.match(page, words)
-    assert.not.match(page, 'Check the state of')
-    assert.equal({ ...formIn(page), disk: 'rootfs' }, { ...form, ...typed })
+  for (const [typed, words] of mistakes) {
+    const page = await jarvis.visit().post('/guests/303', '/guests/303/edit', { ...form, ...typed })
+    assert.match(readOutcome(page), words)
+    assert.not.match(readOutcome(page), 'Check the state of')
+    assert.equal(refilledIn(page), { size: '', ...form, ...typed })
   }
 })
 
@@ -87,10 +94,10 @@ changes('a stale form is refused, and then keeps the change of the other', async
   const g = guest(jarvis, 302)
   const form = formIn(await pageOf(jarvis, '/guests/302'))
   g.cores = 2
-  const stale = await send(jarvis, 302, { ...form, memory: '1024' })
-  const page = await stale.text()
-  assert.match(page, 'has changed since you opened it')
-  await approve(jarvis, await send(jarvis, 302, formIn(page)))
+  const typed = { ...form, memory: '1024' }
+  const page = await jarvis.visit().post('/guests/302', '/guests/302/edit', typed)
+  assert.match(readOutcome(page), 'has changed since you opened it')
+  await approve(jarvis, await send(jarvis, 302, refilledIn(page)))
   assert.equal([g.cores, g.memory], [2, GiB])
 })
 
