@@ -42,6 +42,12 @@ const listInheritedNames = ([main, ...others]: readonly ServiceOwner[]): string[
   return main ? namesOf(main).filter((name) => others.length === 0 || ofOthers.includes(name)) : []
 }
 
+/** A part that is still starting has the state `unknown`. With a stopped part, the restart asks first. */
+const wouldBeInterrupted = (parts: JudgedApplication['parts']): boolean => {
+  const states = parts.flatMap(({ kind, state }) => (kind === 'check' ? [] : state))
+  return !states.includes('stopped') && states.some((one) => one === 'up' || one === 'unknown')
+}
+
 const describeApplication = (
   application: JudgedApplication,
   all: readonly JudgedApplication[],
@@ -59,7 +65,7 @@ const describeApplication = (
     owner,
     application: hasNamesake ? id : name,
     applicationId: id,
-    isRunning: owner && parts.every(({ kind, state }) => kind === 'check' || state === 'up'),
+    isRunning: owner && guest?.condition !== 'stopped' && wouldBeInterrupted(parts),
   }
 }
 

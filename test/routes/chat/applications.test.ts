@@ -82,6 +82,17 @@ test('"start" does not interrupt an application that runs', async () => {
   }
 })
 
+test('"start" does not interrupt one that is still starting, or has one failing part', async () => {
+  const { stage, ask } = await openDemo()
+  const { containers } = stage.world.docker
+  const server = containers.find(({ name }) => name === 'immich-immich-server-1')
+  for (const health of ['starting', 'unhealthy']) {
+    server.health = health
+    await stage.sites.home.insides.look('guest/103')
+    assert.is(ask('start immich').call, undefined, health)
+  }
+})
+
 test('the panel, the ring, the briefing and the chat agree on what is degraded', async () => {
   const { alice, ask, run } = await openDemo()
   assert.match(await alice.read(paths.jarvis()), 'All services are up.')
