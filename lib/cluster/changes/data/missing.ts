@@ -132,6 +132,7 @@ export const findLosses = (
  */
 const hasReturned = (
   { files, replacedAt = 0, remade = '', formerBornAt }: LostPlace,
+  recordedAt: number,
   present: DataListing,
 ): boolean => {
   const isInFormerFolder = (path: string): boolean =>
@@ -149,7 +150,7 @@ const hasReturned = (
   const findPart = (path: string): string =>
     isInFormerFolder(path) ? remade : files[path]!.content?.schema ? path : dirname(path)
   // A restore of the whole disk brings back all parts at once, but none that is newer than its backup.
-  const isRestored = replacedAt > 0 && (present.births[SYSTEM_FOLDER] ?? 0) > replacedAt
+  const isRestored = (present.births[SYSTEM_FOLDER] ?? 0) > Math.max(replacedAt, recordedAt)
   const parts = isRestored ? [] : [...groupBy(paths, findPart).values()]
   return [paths, ...parts].every((some) => some.some(isBack))
 }
@@ -233,7 +234,7 @@ export const followMissing = (
   at: number,
 ): Pick<DataRecord, 'missing' | 'emptied'> => {
   const [awaited, ...others] = listLostPlaces(record.missing).filter(
-    (one) => !hasReturned(one, present),
+    (one) => !hasReturned(one, record.now, present),
   )
   if (record.missing?.place && !awaited) return { missing: undefined, emptied: undefined }
   const known = awaited && { ...record.missing!, ...awaited, others }
@@ -264,18 +265,6 @@ export const followMissing = (
   // A folder for scratch files may have been empty at the time of the record.
   const again = (record.emptied ?? []).filter((one) => (present.births[one] ?? 0) > record.now)
   return { missing: found ?? known, emptied: [...new Set([...losses.keys(), ...again])] }
-}
-
-/** The owner has found all well. So a subfolder that its service has made anew, and nobody has restored, may be for scratch files. */
-export const acceptMissing = ({ missing, ...record }: DataRecord): DataRecord => {
-  const lost = listLostPlaces(missing)
-  const scratch = lost
-    .filter(({ place }) => !record.places.includes(place))
-    .filter(({ place, replacedAt = 0 }) => (record.births?.[place] ?? Infinity) <= replacedAt)
-    .map(({ place }) => place)
-  return scratch.length > 0
-    ? { ...record, emptied: [...(record.emptied ?? []), ...scratch] }
-    : record
 }
 
 /**

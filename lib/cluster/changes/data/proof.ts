@@ -7,7 +7,7 @@ import type { FileDifference } from '../baseline/types.ts'
 import type { ServiceState, Survey } from '../services/types.ts'
 import type { VersionStore } from '../version-store.ts'
 import { dropBelow } from './listing.ts'
-import { acceptMissing, isUnlisted, listLostPlaces, SEEN_LATE_MS } from './missing.ts'
+import { isUnlisted, listLostPlaces, SEEN_LATE_MS } from './missing.ts'
 import { pickMoves } from './moves.ts'
 import { compareWithRecord, isAcceptedSince } from './recorder.ts'
 import type { DataRecord, DataRecords, MovedFolder } from './types.ts'
@@ -202,14 +202,12 @@ export const createDataProof = ({
       return lacking.get(key)!
     },
     accept: (key, service) =>
-      update(key, service, (record) => {
-        const { at, missing } = record
+      update(key, service, ({ missing, ...record }) => {
+        const lost = listLostPlaces(missing).map(({ place }) => place)
+        // The owner may have restored it, so the same loss at the next start is one again.
+        const emptied = record.emptied?.filter((place) => !lost.includes(place))
         // A record from before the loss would lead to the same finding again.
-        const stale = missing && at < missing.at ? listLostPlaces(missing) : []
-        return dropBelow(
-          acceptMissing(record),
-          stale.map(({ place }) => place),
-        )
+        return dropBelow({ ...record, emptied }, missing && record.at < missing.at ? lost : [])
       }),
     forget(key) {
       lacking.delete(key)

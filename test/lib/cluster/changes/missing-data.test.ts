@@ -316,11 +316,13 @@ test('a file beside a database does not prove its return, unless the whole disk 
     const births = { '/etc': systemBornAt }
     return !followMissing(record, { now: 800, files: present, folders: {}, births }, [], 0).missing
   }
+  record.missing.replacedAt = 5
+  assert.not.ok(isBack(settings, 10), 'a file from an image is older than the guest')
   assert.equal([isBack(settings, 1), isBack(settings, 700), isBack({}, 700)], [false, true, false])
 })
 
 for (const isComparedFirst of [false, true])
-  test(`a subfolder that each start makes anew is dismissed only once, ${isComparedFirst ? 'before' : 'after'} the new record`, async () => {
+  test(`a subfolder that each start makes anew is learnt by an ordinary restart and not by Dismiss, compared ${isComparedFirst ? 'before' : 'after'} the new record`, async () => {
     const shop = await openShop()
     const large = `entry 81a4 5 90000 1 1 1 ${INDEX}/large`
     const remake = (withFile = true) => {
@@ -334,12 +336,14 @@ for (const isComparedFirst of [false, true])
     }
     remake()
     await shop.start()
-    const told = []
-    for (const withFile of [true, false, true, true]) {
-      told.push(await shop.fail(() => remake(withFile), isComparedFirst))
+    const fail = (withFile) => shop.fail(() => remake(withFile), isComparedFirst)
+    for (const _ of [1, 2]) {
+      assert.equal(await fail(true), [`${INDEX}/work`])
       shop.dismiss()
     }
-    assert.equal(told, [[`${INDEX}/work`], [], [], []])
+    remake()
+    await shop.start()
+    for (const withFile of [false, true, true]) assert.equal(await fail(withFile), [])
   })
 
 test.run()
