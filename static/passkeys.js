@@ -35,7 +35,7 @@
     form.submit()
   }
 
-  for (const form of document.querySelectorAll('form[data-passkey]')) {
+  const prepare = (form) => {
     const isAble = browserSupportsWebAuthn()
     form.hidden = !isAble
     form.nextElementSibling.hidden = isAble
@@ -53,4 +53,9 @@
       }
     })
   }
+
+  const prepareAll = () => document.querySelectorAll('form[data-passkey]').forEach(prepare)
+  // follow.js must first note the page as the server has drawn it, or each update would hide the form again.
+  if (document.readyState === 'complete') prepareAll()
+  else document.addEventListener('DOMContentLoaded', prepareAll)
 })()

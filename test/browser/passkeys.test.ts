@@ -52,6 +52,13 @@ const openSettings = async (page: Page, url: string) => {
   await page.goto(url + paths.loginSettings())
   await typePassword(page)
   await page.waitForSelector('text=Add a passkey')
+  await page.waitForLoadState()
+  await page.evaluate(`(() => {
+    const detail = { hasActed: true }
+    document.dispatchEvent(new CustomEvent('outdated', { detail }))
+    return detail.done
+  })()`)
+  assert.ok(await page.isVisible('#passkey-name'), 'an update of the page keeps the form')
 }
 
 const isIn = (page: Page) => page.waitForSelector('.bar')
