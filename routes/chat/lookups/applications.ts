@@ -29,7 +29,7 @@ const describeUnwell = (app: PanelContext, isMeant: (tile: Tile) => boolean | un
     ['down', 'degraded', 'stopped'],
   )
 
-/** Returns an empty text if none is down, degraded or stopped. */
+/** Returns an empty text if no application is down, degraded or stopped. */
 export const describeApplications = (
   app: PanelContext,
   { isInSite, node }: ApplicationScope,

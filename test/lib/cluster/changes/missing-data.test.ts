@@ -331,14 +331,14 @@ for (const isComparedFirst of [false, true])
         `entry 41ed 2 4096 ${at} ${at} ${at}`,
         `entry 81a4 ${at} 90 ${at} ${at} ${at}`,
       ]
-      const work = [`${folder} ${INDEX}/work`, ...(withFile ? [`${file} ${INDEX}/work/a`] : [])]
+      const work = [`${folder} ${INDEX}/tmp`, ...(withFile ? [`${file} ${INDEX}/tmp/a`] : [])]
       shop.disk[INDEX] = [...shop.whole(INDEX), large, ...work]
     }
     remake()
     await shop.start()
     const fail = (withFile) => shop.fail(() => remake(withFile), isComparedFirst)
     for (const _ of [1, 2]) {
-      assert.equal(await fail(true), [`${INDEX}/work`])
+      assert.equal(await fail(true), [`${INDEX}/tmp`])
       shop.dismiss()
     }
     remake()
