@@ -232,21 +232,18 @@ export const followMissing = (
   present: DataListing,
   program: readonly string[],
   at: number,
-): Pick<DataRecord, 'missing' | 'emptied'> => {
+): Pick<DataRecord, 'missing'> => {
   const [awaited, ...others] = listLostPlaces(record.missing).filter(
     (one) => !hasReturned(one, record.now, present),
   )
-  if (record.missing?.place && !awaited) return { missing: undefined, emptied: undefined }
+  if (record.missing?.place && !awaited) return { missing: undefined }
   const known = awaited && { ...record.missing!, ...awaited, others }
-  // The start after a restore finds its folder replaced too, which must not make that one for scratch files.
-  if (known?.isReported) return { missing: known, emptied: undefined }
+  if (known?.isReported) return { missing: known }
   const losses = findLosses(record, present, program)
   const hasOtherData = listLasting(record.files).some(
     (path) => ![...losses.keys(), ...program].some((place) => isBelow(path, place)),
   )
   const [latest, ...earlier] = [...losses]
-    // A place that two starts in a row have emptied is for scratch files, unless the service has nothing else.
-    .filter(([place]) => !hasOtherData || !record.emptied?.includes(place))
     .map(([place, lost]) => {
       const mayPass =
         hasOtherData && record.passing?.includes(place) && present.folders[place] !== undefined
@@ -262,9 +259,7 @@ export const followMissing = (
       .map(({ at, ...one }) => one),
     isReported: record.missing?.isReported,
   }
-  // A folder for scratch files may have been empty at the time of the record.
-  const again = (record.emptied ?? []).filter((one) => (present.births[one] ?? 0) > record.now)
-  return { missing: found ?? known, emptied: [...new Set([...losses.keys(), ...again])] }
+  return { missing: found ?? known }
 }
 
 /**

@@ -204,10 +204,8 @@ export const createDataProof = ({
     accept: (key, service) =>
       update(key, service, ({ missing, ...record }) => {
         const lost = listLostPlaces(missing).map(({ place }) => place)
-        // The owner may have restored it, so the same loss at the next start is one again.
-        const emptied = record.emptied?.filter((place) => !lost.includes(place))
         // A record from before the loss would lead to the same finding again.
-        return dropBelow({ ...record, emptied }, missing && record.at < missing.at ? lost : [])
+        return dropBelow(record, missing && record.at < missing.at ? lost : [])
       }),
     forget(key) {
       lacking.delete(key)

@@ -139,7 +139,7 @@ export const compareWithRecord = async (
   service: ServiceState,
   record: DataRecord,
   at: number,
-): Promise<Pick<DataRecord, 'missing' | 'emptied'> & { isPartial: boolean }> => {
+): Promise<Pick<DataRecord, 'missing'> & { isPartial: boolean }> => {
   const lost = listLostPlaces(record.missing)
   const files: DataRecord['files'] = Object.assign(
     {},
@@ -158,7 +158,7 @@ export const compareWithRecord = async (
   const { at: since = at, isReported } = record.missing ?? {}
   const doubt = isPartial ? { at: since, files: {}, isReported } : undefined
   const missing = found.missing ? { ...found.missing, isPartial: isPartial || undefined } : doubt
-  return { ...found, missing, isPartial }
+  return { missing, isPartial }
 }
 
 /** The owner may dismiss a loss while a listing runs, which then must not bring it back. */
@@ -186,7 +186,6 @@ const carryOver = async (
     : known
   record.passing = isNewRun ? known.passing : listPassing(record, known)
   record.missing = found.missing
-  record.emptied = isNewRun && compares ? found.emptied : isNewRun ? undefined : known.emptied
   if (!isNewRun) keepVanished(record, known)
 }
 

@@ -104,8 +104,6 @@ export type DataRecord = Pick<
   births?: DataListing['births'] | undefined
   /** The start of the run in which it was taken (ms). */
   loadedAt: number
-  /** The start of that run has emptied these places. */
-  emptied?: string[] | undefined
   /** Files only pass through these places: most of them have left while the service worked. */
   passing?: string[] | undefined
   missing?: MissingData | undefined

@@ -436,13 +436,6 @@ test('lost data is back with its old files, and not with new ones', async () => 
   assert.is((await compare(next)).missing, undefined)
 })
 
-test('a folder that two starts in a row have emptied is for scratch files, unless it is all that the service has', async () => {
-  const { record } = await play({ off: 'rm /srv/till/orders' })
-  assert.is((await compare({ ...record, emptied: ['/srv/till'] })).missing, undefined)
-  await sh('rm -r ./*')
-  assert.ok((await compare({ ...record, emptied: [SHOP, '/srv/till'] })).missing)
-})
-
 test('a record keeps a database that is deleted while its service runs, but no files that only pass through', async () => {
   const { record } = await play({ after: 'rm -r ./* /srv/till/orders' })
   const next = await takeNext()
@@ -450,13 +443,11 @@ test('a record keeps a database that is deleted while its service runs, but no f
   assert.equal([`${SHOP}/shop.db` in next.files, '/srv/till/orders' in next.files], [true, false])
 })
 
-test('a small folder that is made anew is lost, until a second start in a row has done so', async () => {
+test('a small folder that is made anew is lost', async () => {
   const { record } = await play({
     off: 'rm -r pages; mkdir pages; echo Quince | tee pages/a.txt pages/b.txt',
   })
-  const { missing, emptied } = await compare(record)
-  assert.is(missing?.place, `${SHOP}/pages`)
-  assert.is((await compare({ ...record, emptied })).missing, undefined)
+  assert.is((await compare(record)).missing?.place, `${SHOP}/pages`)
 })
 
 for (const [how, back] of [

@@ -208,6 +208,17 @@ test('a folder that was restored from a backup is not taken for one of scratch f
   assert.equal(await shop.fail(makeAnew), [INBOX])
 })
 
+test('a folder that an ordinary restart has emptied is still missed after the next outage', async () => {
+  const shop = await openShop()
+  const makeAnew = () => {
+    const at = shop.pass(seconds(5)) / 1000
+    shop.disk[INBOX] = [...shop.whole(INBOX, at), `entry 41ed 1 4096 ${at} ${at} ${at} ${INBOX}`]
+  }
+  makeAnew()
+  await shop.start()
+  assert.equal(await shop.fail(makeAnew), [INBOX])
+})
+
 test('a loss that is dismissed while a record is taken stays dismissed', async () => {
   const shop = await openShop()
   await shop.fail(() => shop.empty(INBOX))
