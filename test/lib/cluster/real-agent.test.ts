@@ -30,7 +30,9 @@ test.before.each((t) => {
         const here = words.map((word) => word.replaceAll('/run/qemu-server', t.folder))
         execFile(program, here, (error, stdout, stderr) =>
           resolve({ code: error?.code ?? 0, stdout, stderr }),
-        ).stdin.end(options?.input)
+        )
+          .stdin.on('error', () => {})
+          .end(options?.input)
       }),
   }
   t.start = async (...blocked) => {

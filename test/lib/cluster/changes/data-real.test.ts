@@ -34,7 +34,9 @@ const exec = (_, words, { input = '' } = {}) =>
     const command = typeof words === 'string' ? ['sh', '-c', words] : words
     execFile('nsenter', ['--all', `--target=${system.pid}`, ...command], (error, stdout, stderr) =>
       done({ code: error?.code ?? 0, stdout, stderr }),
-    ).stdin.end(input)
+    )
+      .stdin.on('error', () => {})
+      .end(input)
   })
 
 /** `header COOKIE VERSION PAGES` prints the beginning of a SQLite database. `settle` waits for the next tick of the files' clock. */

@@ -18,7 +18,9 @@ const commandLines: string[] = []
 const exec = (_: string, [program, ...words]: string[], { input }: { input: string }) =>
   new Promise((done) => {
     commandLines.push(...words)
-    execFile(program, words, (_, stdout) => done({ code: 0, stdout })).stdin.end(input)
+    execFile(program, words, (_, stdout) => done({ code: 0, stdout }))
+      .stdin.on('error', () => {})
+      .end(input)
   })
 
 const serve = async (): Promise<number> => {
