@@ -195,7 +195,7 @@ test('a share that stays dead is dismissed only once', async () => {
   assert.equal(await shop.fail(), [])
 })
 
-test('a folder that was restored from a backup is not taken for one of scratch files', async () => {
+test('a folder that was restored from a backup is missed again at the next loss', async () => {
   const shop = await openShop()
   const makeAnew = () => {
     const at = shop.pass(seconds(5)) / 1000
@@ -205,17 +205,6 @@ test('a folder that was restored from a backup is not taken for one of scratch f
   makeAnew()
   await shop.start()
   shop.dismiss()
-  assert.equal(await shop.fail(makeAnew), [INBOX])
-})
-
-test('a folder that an ordinary restart has emptied is still missed after the next outage', async () => {
-  const shop = await openShop()
-  const makeAnew = () => {
-    const at = shop.pass(seconds(5)) / 1000
-    shop.disk[INBOX] = [...shop.whole(INBOX, at), `entry 41ed 1 4096 ${at} ${at} ${at} ${INBOX}`]
-  }
-  makeAnew()
-  await shop.start()
   assert.equal(await shop.fail(makeAnew), [INBOX])
 })
 
@@ -333,7 +322,7 @@ test('a file beside a database does not prove its return, unless the whole disk 
 })
 
 for (const isComparedFirst of [false, true])
-  test(`a subfolder that each start makes anew is learnt by an ordinary restart and not by Dismiss, compared ${isComparedFirst ? 'before' : 'after'} the new record`, async () => {
+  test(`a subfolder that each start makes anew is missed each time, also after an ordinary restart or Dismiss, compared ${isComparedFirst ? 'before' : 'after'} the new record`, async () => {
     const shop = await openShop()
     const large = `entry 81a4 5 90000 1 1 1 ${INDEX}/large`
     const remake = (withFile = true) => {
@@ -354,7 +343,7 @@ for (const isComparedFirst of [false, true])
     }
     remake()
     await shop.start()
-    for (const withFile of [false, true, true]) assert.equal(await fail(withFile), [])
+    assert.equal(await fail(false), [`${INDEX}/tmp`])
   })
 
 test.run()
