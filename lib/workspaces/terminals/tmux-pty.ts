@@ -16,13 +16,15 @@ type Options = {
   onEnd(end: { lost: boolean; code: number | null }): void
 }
 
-/** Opens the PTY. Throws like `ssh.pty`. */
+/** Opens the PTY, and resolves when tmux has attached or ended. Throws like `ssh.pty`. */
 export const connectToTmux = async (options: Options): Promise<ViewerConnection> => {
   const { ssh, terminal, viewer, visit, size } = options
   const { socket: wire } = visit
   const watch = visit.mode === 'watch'
   const command = tmux.attach(terminal.id, viewer, { watch, command: terminal.command })
   const pty = await ssh.pty(terminal.host, { ...size, command })
+  // The session of this viewer exists once tmux draws, and a command of the tab bar would fail before that.
+  await Promise.race([new Promise((done) => pty.stream.once('readable', done)), pty.ended])
   const flow = createFlow({
     onFull: () => pty.stream.pause(),
     onDrained: () => pty.stream.resume(),

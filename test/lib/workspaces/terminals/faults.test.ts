@@ -21,9 +21,11 @@ type Host = {
   says(script: string): string | Promise<string>
   /** Hosts that are in the configuration. */
   hosts?: { name: string }[]
+  /** The client of tmux draws only when the test says so. */
+  isSlow?: boolean
 }
 
-const setUp = async ({ says, hosts = [{ name: 'nas' }] }: Host) => {
+const setUp = async ({ says, hosts = [{ name: 'nas' }], isSlow }: Host) => {
   const s = await stage({ hosts: {}, identity: {} })
   const scripts: string[] = []
   let isFull = false
@@ -34,7 +36,8 @@ const setUp = async ({ says, hosts = [{ name: 'nas' }] }: Host) => {
       return s.db.run(sql, values)
     },
   }
-  const ptys: { end(how?: Partial<PtyEnd>): void; closed: boolean }[] = []
+  const ptys: { end(how?: Partial<PtyEnd>): void; draw(): void; closed: boolean }[] = []
+  const frames: string[] = []
   const ssh = {
     hosts: () =>
       hosts.map(({ name }) => ({ name, aliases: [], address: name, port: 22, user: '' })),
@@ -48,16 +51,19 @@ const setUp = async ({ says, hosts = [{ name: 'nas' }] }: Host) => {
       const ended = new Promise<PtyEnd>((done) => {
         tell = done
       })
+      const stream = new PassThrough()
       const one = {
         closed: false,
+        draw: () => void stream.write('prompt'),
         end: (how = {}) => tell({ code: 0, signal: null, lost: false, ...how }),
       }
       ptys.push(one)
+      if (!isSlow) one.draw()
       const close = () => {
         one.closed = true
         one.end()
       }
-      return { stream: new PassThrough(), ended, resize() {}, close }
+      return { stream, ended, resize() {}, close }
     },
   } as unknown as Ssh
   const clock = fakeClock()
@@ -73,7 +79,7 @@ const setUp = async ({ says, hosts = [{ name: 'nas' }] }: Host) => {
   const news = new EventEmitter()
   const ends: number[] = []
   const wire = {
-    send() {},
+    send: (frame: Uint8Array) => void frames.push(Buffer.from(frame).toString()),
     close(code: number) {
       ends.push(code)
       news.emit('end')
@@ -94,6 +100,7 @@ const setUp = async ({ says, hosts = [{ name: 'nas' }] }: Host) => {
     hosts,
     scripts,
     ptys,
+    frames,
     ends,
     look: (id: string) => terminals.attach(id, visit),
     fillDisk: () => {
@@ -124,6 +131,16 @@ faults('a shell that ends while the disk is full ends its viewers, not the serve
     assert.ok(t.ends[0] === 4410 || t.ends[0] === 4411, `${t.ends[0]}`)
     t.close()
   }
+})
+faults('one is open only when tmux has attached, because the tabs need its session', async () => {
+  const t = await setUp({ says: () => 'made', isSlow: true })
+  t.look(t.terminals.open('host/nas', alice).id)
+  await until(() => t.ptys.length === 1, 'tmux is started')
+  await new Promise((done) => setImmediate(done))
+  assert.not.match(t.frames.join(), '"open"')
+  t.ptys[0]!.draw()
+  await until(() => /"open".*prompt/s.test(t.frames.join()), 'it is open')
+  t.close()
 })
 faults('one that is ended while it is being opened leaves no shell on the host', async () => {
   let answer: (words: string) => void = () => {}
