@@ -6,6 +6,7 @@ import type { ChatStep } from '../../lib/assistant/chat/store.ts'
 import { ASK_MODEL, extrasOf, wordsIn } from '../../lib/assistant/chat/text.ts'
 import { riskOf } from '../../lib/safety/risk.ts'
 import { tiers } from '../../lib/safety/tiers.ts'
+import { roleToApprove } from '../../lib/tools/approvers.ts'
 import { toolNamed } from '../../lib/tools/registry.ts'
 import { withoutWarning } from '../../lib/tools/text-table.ts'
 import type { CallView, SaidView, TurnView } from '../../views/components/chat-turn.ts'
@@ -61,7 +62,13 @@ const callView = (app: ConversationContext, step: ChatStep, { model }: LiveTurn)
     risk: approval && riskOf(approval),
     took: step.took,
     job: job && { id: job.id, title: job.title, state: job.state, text: job.text },
-    decision: waits ? { ...factsOf(app, approval), until: approval.expiresAt } : undefined,
+    decision: waits
+      ? {
+          ...factsOf(app, approval),
+          until: approval.expiresAt,
+          isForAdmins: roleToApprove(approval) === 'admin',
+        }
+      : undefined,
   }
 }
 

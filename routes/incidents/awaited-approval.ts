@@ -4,6 +4,7 @@ import type { Job } from '../../lib/base/job.ts'
 import type { Requester } from '../../lib/base/requester.ts'
 import { inputOf } from '../../lib/incidents/repairs/plan.ts'
 import { riskOf } from '../../lib/safety/risk.ts'
+import { roleToApprove } from '../../lib/tools/approvers.ts'
 import { actionWords } from '../../views/components/action-labels.ts'
 import type { AwaitedApproval } from '../../views/incidents/remedy.ts'
 import { PATIENCE_OF_PAGES_MS } from '../cluster/actions.ts'
@@ -19,7 +20,8 @@ export const awaitedApproval = (
   const approval = status?.is === 'approval' ? safety.approvals.current(status.approval) : undefined
   if (approval?.state !== 'open') return undefined
   const action = actionWords(visibleTo(reader, approval))
-  return { id: approval.id, risk: riskOf(approval), action }
+  const isForAdmins = roleToApprove(approval) === 'admin'
+  return { id: approval.id, risk: riskOf(approval), action, isForAdmins }
 }
 
 const LOOK_EVERY_MS = 50

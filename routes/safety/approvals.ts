@@ -476,6 +476,7 @@ const pageOf = (c: Ctx, app: AppContext, approval: Approval): ApprovalPage => {
   // An expired approval is closed, even if its state is not updated yet.
   const isOpen = a.state === 'open' && a.expiresAt > now
   const isQuestion = isOpen && isOwnClick(c, approval)
+  const mayApprove = (one: Approval): boolean => isPerson(c) && hasRoleToApprove(one, callerIn(c))
   const facts = factsOf(app, a)
   if (isOpen && isPerson(c) && callerIn(c).scope === 'admin' && formOf(c) === 'html')
     facts.listings.push(...listDifferences(app, a))
@@ -487,7 +488,7 @@ const pageOf = (c: Ctx, app: AppContext, approval: Approval): ApprovalPage => {
     state: a.state === 'open' && !isOpen ? 'expired' : a.state,
     rule: a.rule,
     until: dateTime(a.expiresAt, config.timeZone),
-    may: isPerson(c) && hasRoleToApprove(approval, callerIn(c)),
+    may: mayApprove(approval),
     mayDeny: isPerson(c) && callerIn(c).scope !== 'view',
     incident: readStanding(app, a.target, findWaitingJob(app, approval), approval.args)?.incident
       .id,
@@ -504,7 +505,11 @@ const pageOf = (c: Ctx, app: AppContext, approval: Approval): ApprovalPage => {
     others: safety.approvals
       .waiting()
       .filter((other) => other.card === a.card && other.id !== a.id)
-      .map((other) => ({ id: other.id, action: actionWords(visibleTo(callerIn(c), other)) })),
+      .map((other) => ({
+        id: other.id,
+        action: actionWords(visibleTo(callerIn(c), other)),
+        may: mayApprove(other),
+      })),
   }
 }
 

@@ -10,7 +10,7 @@ import type { Listing, PlanOption } from '../../lib/tools/define-tool.ts'
 import type { Html } from '../layout.ts'
 import { listingFigure, listingLines } from '../safety/listings.ts'
 import { tierBadge, tierLabels } from './badge.ts'
-import { button } from './button.ts'
+import { type ButtonKind, button } from './button.ts'
 import { check } from './field.ts'
 import { glyph } from './icons.ts'
 import { shown } from './safe-text.ts'
@@ -251,9 +251,20 @@ const footOf = (f: CardFacts, expiry = ''): Html =>
       : ''
   }</footer>`
 
-/** Submits the form around it. `next`: the page to return to. */
-export const denyButton = (id: number, next: string): Html =>
-  html`<button class="btn refuse" formaction="${paths.approvalDeny(id)}" name="next" value="${next}">Deny</button>`
+export const nameApprovers = (isForAdmins: boolean): string =>
+  `${isForAdmins ? 'Only an admin' : 'An operator or an admin'} can approve this.`
+
+/** Other roles read this in place of a button that is for admins. `roles.css` reveals it. */
+export const adminsOnlyNote = (isForAdmins: boolean): Html | '' =>
+  isForAdmins ? html` <span data-not-admin hidden>${nameApprovers(true)}</span>` : ''
+
+/** Both submit the form around them. `next`: the page to which Deny returns. */
+export const decisionButtons = (
+  { id, isForAdmins }: { id: number; isForAdmins: boolean },
+  next: string,
+  kind: ButtonKind = 'primary',
+): Html =>
+  html`${button({ text: 'Approve…', kind, isForAdmins })}<button class="btn refuse" formaction="${paths.approvalDeny(id)}" name="next" value="${next}">Deny</button>${adminsOnlyNote(isForAdmins)}`
 
 /** `1:33` */
 const clock = (seconds: number) =>

@@ -21,6 +21,8 @@ export type Button = {
   opens?: Html | '' | undefined
   /** Its form may lead to a question or start work, which a dialog then shows in place. Default: its text ends with an ellipsis. */
   asks?: boolean | undefined
+  /** Hides it from other roles, also in a panel that is drawn once for all readers. */
+  isForAdmins?: boolean | undefined
   /** What a button that deletes asks first, such as `Revoke the token ci?`. */
   confirm?: string | undefined
   /** The address to which it sends its form, if that is not the form's own. */
@@ -34,7 +36,7 @@ const classes = (kind: ButtonKind = 'plain') => (kind === 'plain' ? 'btn' : `btn
 const attributes = (b: Button) =>
   html`${b.opens}${b.action ? html` formaction="${b.action}"` : ''}${b.id ? html` id="${b.id}"` : ''}${b.name ? html` name="${b.name}"` : ''}${
     b.value === undefined ? '' : html` value="${b.value}"`
-  }${b.label ? html` aria-label="${b.label}"` : ''}${(b.asks ?? b.text.endsWith('…')) ? html` data-asks` : ''}`
+  }${b.label ? html` aria-label="${b.label}"` : ''}${(b.asks ?? b.text.endsWith('…')) ? html` data-asks` : ''}${b.isForAdmins ? html` data-admin` : ''}`
 
 const words = (b: Button) => html`${b.icon ? icon(b.icon) : ''}${b.text}${b.after ?? ''}`
 

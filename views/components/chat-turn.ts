@@ -14,7 +14,7 @@ import { cut } from '../../lib/base/output/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Html } from '../layout.ts'
 import { listingFigure } from '../safety/listings.ts'
-import { type CardFacts, denyButton, type Effects, effectsOf } from './approval-card.ts'
+import { type CardFacts, decisionButtons, type Effects, effectsOf } from './approval-card.ts'
 import { type TierName, tierBadge, tierLabels } from './badge.ts'
 import { button, linkButton } from './button.ts'
 import { glyph, icon, type StateSign } from './icons.ts'
@@ -48,6 +48,7 @@ export type InlineApproval = Pick<CardFacts, 'id' | 'risk' | 'action' | 'listing
   Effects & {
     /** How long the request stays open, milliseconds since 1970. */
     until: number
+    isForAdmins: boolean
   }
 export type SaidView = Extras & {
   kind: 'say'
@@ -196,7 +197,7 @@ const waitingCard = ({ conversation }: TurnView, { decision: d }: CallView): Htm
     ? html`<section class="approval" id="decision-${d.id}" data-risk="${d.risk}" aria-label="${d.action}"><header>${tierBadge(d.risk)}<a class="name"
   href="${paths.approval(d.id)}">${d.action}</a></header>
 ${effectsOf(d)}${d.listings.filter(({ isDiff }) => isDiff).map(listingFigure)}
-<form method="post" action="${paths.approvalOpen(d.id)}">${button({ text: 'Approve…', kind: d.risk === 'RED' ? 'danger' : 'primary' })}${denyButton(d.id, paths.conversation(conversation))}</form></section>`
+<form method="post" action="${paths.approvalOpen(d.id)}">${decisionButtons(d, paths.conversation(conversation), d.risk === 'RED' ? 'danger' : 'primary')}</form></section>`
     : ''
 
 /** Only an `ending` is read aloud, and the line of a waiting turn will still change. */

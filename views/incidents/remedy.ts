@@ -6,21 +6,21 @@ import { keyOf, parseKey } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { FindingButton } from '../../lib/incidents/problems/types.ts'
-import { denyButton } from '../components/approval-card.ts'
+import { decisionButtons, nameApprovers } from '../components/approval-card.ts'
 import { tierBadge } from '../components/badge.ts'
 import { button, linkButton } from '../components/button.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 
 /** The approval that the repair of an incident waits for. `action` is safe to show. */
-export type AwaitedApproval = { id: number; risk: Risk; action: string }
+export type AwaitedApproval = { id: number; risk: Risk; action: string; isForAdmins: boolean }
 
 /** `page`: where Deny returns to. */
 export const approvalForm = (a: AwaitedApproval, page: string, mayAct: boolean): Html =>
   html`<form class="awaited" method="post" action="${paths.approvalOpen(a.id)}"><p>Approval required: <a href="${paths.approval(a.id)}">${a.action}</a> ${tierBadge(a.risk)}</p>${
     mayAct
-      ? html`<div class="steps">${button({ text: 'Approve…', kind: 'primary' })}${denyButton(a.id, page)}</div>`
-      : ''
+      ? html`<div class="steps">${decisionButtons(a, page)}</div>`
+      : html`<p class="note">${nameApprovers(a.isForAdmins)}</p>`
   }</form>`
 
 /** The page of the object that an incident is about. */

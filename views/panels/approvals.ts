@@ -7,6 +7,7 @@ import { cut } from '../../lib/base/output/columns.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import { actionWords } from '../components/action-labels.ts'
+import { adminsOnlyNote } from '../components/approval-card.ts'
 import { tierBadge, tierLabels } from '../components/badge.ts'
 import { moment } from '../components/labels.ts'
 import { iso, jsonOf, named, section, textOf } from '../components/panel-frame.ts'
@@ -97,7 +98,7 @@ const waitingRow = (r: Drawn<WaitingRow>): Html => {
   const since = html`<time datetime="${r.iso}">${r.since}</time>`
   const asks = html`<span class="asks">Requested by ${named(r.by)}, ${since}</span>`
   const open = paths.approvalOpen(r.number)
-  const decide = html`<form method="post" action="${open}"><button class="btn" data-asks${r.isForAdmins ? html` data-admin` : ''}>Review<span class="unseen">: ${r.action}</span></button><button class="btn refuse" formaction="${paths.approvalDeny(r.number)}">Deny<span class="unseen">: ${r.action}</span></button></form>`
+  const decide = html`<form method="post" action="${open}"><button class="btn" data-asks${r.isForAdmins ? html` data-admin` : ''}>Review<span class="unseen">: ${r.action}</span></button><button class="btn refuse" formaction="${paths.approvalDeny(r.number)}">Deny<span class="unseen">: ${r.action}</span></button>${adminsOnlyNote(r.isForAdmins)}</form>`
   return html`<div id="${r.id}" class="waiting" data-risk="${r.risk}">${tier}<strong class="name">${name}</strong><span class="effect">${r.effect}</span>${asks}${decide}</div>
 `
 }

@@ -66,7 +66,7 @@ export type ApprovalPage = {
   /** Set if the reader has asked for this and may approve it: the page of his or her click. */
   back?: string | undefined
   /** Other pending requests of the same card. */
-  others: { id: number; action: string }[]
+  others: { id: number; action: string; may: boolean }[]
 }
 
 /** Seconds after which a page without JavaScript reloads while the action runs. */
@@ -129,13 +129,13 @@ const decidedBy = ({ ended, ...m }: ApprovalPage) =>
   `Decided by ${shown(ended?.by)}${ended?.at === undefined ? '' : ` at ${whenOf(ended.at, m)}`}.`
 
 /** There is no "approve all": each request is opened, read and confirmed. */
-const othersOf = ({ others, may }: ApprovalPage): Html | '' =>
+const othersOf = ({ others }: ApprovalPage): Html | '' =>
   others.length === 0
     ? ''
     : html`<section class="others"><h2>Requested together with</h2><ul>${others.map(
         (o) =>
           html`<li><a href="${paths.approval(o.id)}">${o.action}</a> ${
-            may
+            o.may
               ? html`<form method="post"
   action="${paths.approvalOpen(o.id)}"><button class="btn">Review<span class="unseen">: ${o.action}</span></button></form>`
               : ''

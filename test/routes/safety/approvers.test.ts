@@ -4,6 +4,7 @@ import * as assert from 'uvu/assert'
 import type { NewAccount } from '../../../lib/safety/accounts/accounts.ts'
 import { roleToApprove } from '../../../lib/tools/approvers.ts'
 import { tools } from '../../../lib/tools/registry.ts'
+import { approvalForm } from '../../../views/incidents/remedy.ts'
 import { bob, firefox } from '../../support/cast.ts'
 import { openTestJarvis, stateIn, type TestJarvis } from '../../support/test-jarvis.ts'
 
@@ -92,6 +93,16 @@ approvers('deleting a guest and shell commands stay with admins', async (t) => {
     'incident_model_fix',
     'ssh_passwords_off',
   ])
+})
+
+approvers('the buttons of a request leave out who may not press them, and say who may', () => {
+  const draw = (isForAdmins: boolean, mayAct: boolean): string =>
+    String(approvalForm({ id: 1, risk: 'RED', action: 'Roll back', isForAdmins }, '/', mayAct))
+  assert.match(draw(true, true), /data-admin>Approve….*Deny.*Only an admin can approve this/s)
+  assert.not.match(draw(false, true), /admin/)
+  assert.not.match(draw(true, false), '<button')
+  assert.match(draw(true, false), 'Only an admin can approve this.')
+  assert.match(draw(false, false), 'An operator or an admin can approve this.')
 })
 
 approvers('who may only look neither approves nor refuses', async (t) => {
