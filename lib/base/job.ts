@@ -22,6 +22,8 @@ export type StepRow = StepFacts & {
   name: string
   /** Shown instead of the name. Not stored. */
   title?: string | undefined
+  /** Its job was cancelled while it ran. Its state is `failed` all the same, so that it can be tried again. Not stored. */
+  isCancelled?: boolean | undefined
   phase?: string | undefined
   /** Its last attempt in the log of the job, in characters; no `to` while it runs. */
   log?: { from: number; to: number | undefined } | undefined

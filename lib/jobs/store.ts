@@ -317,6 +317,9 @@ const factsOf = ({ facts }: JobData): JobFacts => JSON.parse(facts ?? '{}')
 
 const stepFactsOf = ({ facts }: StepData): StepFacts => JSON.parse(facts ?? '{}')
 
+const markCancelled = (step: StepRow): StepRow =>
+  step.state === 'failed' ? { ...step, isCancelled: true } : step
+
 const decodeJob = (db: Db, row: JobData, steps: StepRow[]): Job => ({
   id: row.id,
   kind: row.kind,
@@ -331,7 +334,7 @@ const decodeJob = (db: Db, row: JobData, steps: StepRow[]): Job => ({
   needsAttention: row.needs_attention === 1,
   startedAt: row.started_at,
   endedAt: row.ended_at ?? undefined,
-  steps,
+  steps: row.state === 'cancelled' ? steps.map(markCancelled) : steps,
   logSize: row.log_size,
   ...(row.outer_job && { outer: parseSealed(db, row.outer_job) as OuterJob }),
   ...(row.work_end && { workEnd: JSON.parse(row.work_end) as WorkEnd }),

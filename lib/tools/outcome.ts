@@ -63,7 +63,7 @@ type FailureContext = Pick<Observed, 'back' | 'stop'> & { what: string; next: st
 
 const describeFailure = (
   { what, next = 'See the task log.', back, stop }: FailureContext,
-  { text: reason, unknown }: Extract<WriteOutcome, { result: 'failed' }>,
+  { text: reason, unknown, isCancelled }: Extract<WriteOutcome, { result: 'failed' }>,
 ): ActionEnding => {
   const sentence = clean(reason).replace(/\.?$/, '.')
   const state = back?.text ?? ''
@@ -78,6 +78,10 @@ const describeFailure = (
   if (stop.aborted) {
     const text = `${what}: cancelled by STOP. ${state}`.trim()
     return { state: 'stopped', text, error: haltedError(stop, text) }
+  }
+  if (isCancelled) {
+    const text = `${what} was cancelled: ${sentence}`
+    return { state: 'stopped', text, error: failedError(text, next) }
   }
   const text = failureText(what, sentence, back)
   return { state: 'failed', text, hasKnownCause: isKnown(reason), error: failedError(text, next) }

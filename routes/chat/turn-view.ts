@@ -46,7 +46,10 @@ const callView = (app: ConversationContext, step: ChatStep, { model }: LiveTurn)
   const { tool = '', args = '' } = step
   const approval = step.approval === undefined ? undefined : safety.approvals.current(step.approval)
   const action = step.action === undefined ? undefined : tools.action(step.action)
-  const job = step.state === 'done' && action?.job ? app.jobs.find(action.job) : undefined
+  const job =
+    (step.state === 'done' || action?.state === 'stopped') && action?.job
+      ? app.jobs.find(action.job)
+      : undefined
   const waits = step.state === 'waiting' && approval?.state === 'open'
   return {
     kind: 'call',

@@ -62,6 +62,7 @@ export const outcomeOf = (c: Ctx, app: AppContext, a: Approval): ApprovalOutcome
     const seen = is === 'done' && formIn(c) === 'html' ? action.seen : undefined
     return {
       is,
+      ...(action.state === 'stopped' && { title: 'Cancelled', sign: 'off' }),
       action: action.id,
       text: shown(seen ?? action.text, action.state),
       link,

@@ -4,7 +4,11 @@ import { duration } from '../../lib/base/format.ts'
 import type { Job } from '../../lib/base/job.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Environment } from '../../lib/workspaces/environments/build/store.ts'
-import type { EnvironmentState } from '../../lib/workspaces/environments/state.ts'
+import {
+  type EnvironmentState,
+  nameState,
+  type StateName,
+} from '../../lib/workspaces/environments/state.ts'
 import type { StateSign } from '../components/icons.ts'
 import { iso, isoOr } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
@@ -26,7 +30,7 @@ export type EnvironmentRow = {
   job: Job | undefined
 }
 
-const signs: Record<EnvironmentState, [StateSign, string]> = {
+const signs: Record<StateName, [StateSign, string]> = {
   building: ['working', 'building'],
   starting: ['working', 'starting'],
   stopping: ['working', 'stopping'],
@@ -36,14 +40,16 @@ const signs: Record<EnvironmentState, [StateSign, string]> = {
   stopped: ['off', 'stopped'],
   template: ['off', 'template for fast builds'],
   failed: ['failed', 'build or start failed'],
+  cancelled: ['off', 'build or start cancelled'],
   gone: ['failed', 'container missing'],
   unknown: ['unknown', 'unknown: node is not responding'],
 }
-export const environmentSign = ({ state }: Pick<EnvironmentRow, 'state'>) => signs[state]
+export const environmentSign = (row: EnvironmentRow): [StateSign, string] => signs[nameState(row)]
 
 /** `running for 3 h`, `building: Start the container` */
-export const describeState = ({ state, uptime, job }: EnvironmentRow): string => {
-  const [, words] = signs[state]
+export const describeState = (row: EnvironmentRow): string => {
+  const { uptime, job } = row
+  const [, words] = environmentSign(row)
   const step = job?.state === 'running' && job.steps.find((s) => s.state === 'running')
   if (step) return `${words}: ${shown(stepTitle(step))}`
   return uptime === undefined ? words : `${words} for ${duration(uptime)}`

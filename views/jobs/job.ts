@@ -17,7 +17,7 @@ import { objectPage } from '../incidents/remedy.ts'
 import type { Html } from '../layout.ts'
 import { type JobCourse, nextOfIncident, type Standing, undoButtons } from './progress.ts'
 import { listScriptAssets, type ShownScript, scriptsPanel } from './scripts.ts'
-import { type JobView, jobSteps, stepSigns } from './steps.ts'
+import { type JobView, jobSteps, stateOfStep, stepSigns } from './steps.ts'
 
 /** A log, or its beginning and end. `step`: the name of the step, if only its part is shown. */
 export type ShownLog = { log: string; step?: string | undefined; isLogHidden?: boolean }
@@ -119,7 +119,7 @@ export const jobText = (m: JobView): string =>
     `#${m.job.id} ${shown(m.job.title)}: ${m.job.state}${m.job.text ? `. ${shown(m.job.text)}` : ''}`,
     ...m.job.steps.map(
       (s) =>
-        `  ${stepSigns[s.state][1].padEnd(8)}  ${shown(stepTitle(s))}${s.text ? `: ${shown(s.text)}` : ''}`,
+        `  ${stepSigns[stateOfStep(s)][1].padEnd(8)}  ${shown(stepTitle(s))}${s.text ? `: ${shown(s.text)}` : ''}`,
     ),
     '',
   ].join('\n')

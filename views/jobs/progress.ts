@@ -19,7 +19,7 @@ import { withPathBreaks } from '../incidents/path-breaks.ts'
 import { stepButton } from '../incidents/remedy.ts'
 import type { Html } from '../layout.ts'
 import { listingFigure, shownListing } from '../safety/listings.ts'
-import { signOfStep } from './steps.ts'
+import { signOfStep, stateOfStep } from './steps.ts'
 
 export type JobCourse = {
   steps: readonly StepRow[]
@@ -59,7 +59,7 @@ export const nameStep = (step: StepRow): string => stepTitle(step).replace(/^\d+
 /** A step that is done may have found nothing to do, such as a rollback, and only its text says so. */
 const stepItem = (step: StepRow): Html => {
   const isTold = step.state === 'running' ? !step.approval : step.state !== 'failed'
-  return html`<li data-state="${step.state}">${glyph(...signOfStep(step))}<div>${shown(nameStep(step))}${isTold && step.text ? html`<p>${withPathBreaks(shown(withoutPaths(step.text)))}</p>` : ''}</div></li>`
+  return html`<li data-state="${stateOfStep(step)}">${glyph(...signOfStep(step))}<div>${shown(nameStep(step))}${isTold && step.text ? html`<p>${withPathBreaks(shown(withoutPaths(step.text)))}</p>` : ''}</div></li>`
 }
 
 /** Steps that follow each other under one name, such as the deletion of each backup, share a row. */

@@ -32,11 +32,14 @@ const signs: Record<Job['state'], [StateSign, string]> = {
   failed: ['failed', 'failed'],
   cancelled: ['off', 'cancelled'],
 }
-export const stepSigns: Record<StepRow['state'], [StateSign, string]> = {
+type ShownState = StepRow['state'] | 'cancelled'
+
+export const stepSigns: Record<ShownState, [StateSign, string]> = {
   waiting: ['off', 'pending'],
   running: ['working', 'running'],
   done: ['proven', 'done'],
   failed: ['failed', 'failed'],
+  cancelled: signs.cancelled,
   skipped: ['unknown', 'skipped'],
 }
 export const signOf = ({ state }: Pick<Job, 'state'>) => signs[state]
@@ -110,7 +113,11 @@ const phaseList = (steps: readonly StepRow[], m: JobView): Html => {
   }<ol class="job-steps">${steps.map((step) => stepItem(step, m))}</ol>`
 }
 
-export const signOfStep = ({ state, hasFailed }: StepRow) => stepSigns[hasFailed ? 'failed' : state]
+export const stateOfStep = ({ state, isCancelled }: StepRow): ShownState =>
+  isCancelled ? 'cancelled' : state
+
+export const signOfStep = (step: StepRow): [StateSign, string] =>
+  stepSigns[step.hasFailed ? 'failed' : stateOfStep(step)]
 
 const stepText = ({ state, text, approval }: StepRow): Html | string =>
   approval && state === 'running'
@@ -120,7 +127,7 @@ const stepText = ({ state, text, approval }: StepRow): Html | string =>
 const stepItem = (step: StepRow, { job, now, href = '' }: JobView): Html => {
   const name = html`<strong>${shown(stepTitle(step))}</strong>`
   const hasLog = step.log?.to !== undefined && step.state !== 'waiting'
-  return html`<li data-state="${step.state}">${glyph(...signOfStep(step))}<div>${
+  return html`<li data-state="${stateOfStep(step)}">${glyph(...signOfStep(step))}<div>${
     hasLog ? html`<a href="${href}?step=${job.steps.indexOf(step) + 1}#output">${name}</a>` : name
   }${step.text ? html`<p>${stepText(step)}</p>` : ''}</div><span class="fig">${timeOf([step], now)}</span></li>
 `

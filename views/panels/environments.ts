@@ -2,6 +2,7 @@
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
+import { nameState } from '../../lib/workspaces/environments/state.ts'
 import { usd } from '../claude/state.ts'
 import { glyph, type StateSign } from '../components/icons.ts'
 import { jsonOf, section, textOf } from '../components/panel-frame.ts'
@@ -45,7 +46,7 @@ const model = ({ parts }: ClusterSnapshot, extra: PanelData): Model<Row> => {
       part: { at: parts.resources.at ?? extra.now, limit: parts.resources.limit },
       moment: extra,
       rows: rows.length,
-      count: countByState(rows.map(({ source }) => source.state)),
+      count: countByState(rows.map(({ source }) => nameState(source))),
       empty: 'No environments yet. Open a file, review its plan, and build it.',
     }),
   }

@@ -2,6 +2,7 @@
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClaudeRun } from '../../lib/workspaces/agents/types.ts'
+import { nameState } from '../../lib/workspaces/environments/state.ts'
 import { type ClaudeLoginView, loginLine } from '../claude/login-line.ts'
 import { signOf, stored, titleOf } from '../claude/state.ts'
 import { glyph } from '../components/icons.ts'
@@ -26,7 +27,7 @@ export const workspaces = (extra: PanelData): { html: Html; text: string } => {
   ].filter(Boolean)
   return {
     html: html`<div id="workspaces" class="pair short-lists">${panels}</div>`,
-    text: rows.map(({ environment, state }) => `${shown(environment.name)}: ${state}`).join('\n'),
+    text: rows.map((row) => `${shown(row.environment.name)}: ${nameState(row)}`).join('\n'),
   }
 }
 
@@ -61,7 +62,7 @@ const environmentsPanel = (rows: readonly EnvironmentRow[]): Html =>
 const environmentLine = (row: EnvironmentRow): Html => {
   const { name } = row.environment
   const sign = row.attention ? 'attention' : environmentSign(row)[0]
-  return html`${glyph(sign)}<a href="${paths.environment(name)}">${shown(name)}</a><span class="note">${row.attention ?? row.state}</span>`
+  return html`${glyph(sign)}<a href="${paths.environment(name)}">${shown(name)}</a><span class="note">${row.attention ?? nameState(row)}</span>`
 }
 
 /** Environments with the same login share a line; those that need a login come first. */

@@ -33,6 +33,8 @@ export type ApprovalOutcome = {
   is: 'running' | 'done' | 'warnings' | 'failed' | 'refused' | 'gone'
   /** It replaces the usual heading of the page. */
   title?: string
+  /** It replaces the usual sign of `is`. */
+  sign?: StateSign
   text: string
   next?: string | undefined
   /** The page of the target. */
@@ -121,7 +123,7 @@ const signs: Record<ApprovalOutcome['is'], StateSign> = {
 }
 
 const outcomeOf = (m: ApprovalPage, o: ApprovalOutcome): Html =>
-  html`<div class="outcome" role="status">${glyph(signs[o.is])}<p><strong>${o.text}</strong>${
+  html`<div class="outcome" role="status">${glyph(o.sign ?? signs[o.is])}<p><strong>${o.text}</strong>${
     m.ended?.by ? html` <span class="note">${decidedBy(m)}</span>` : ''
   }${o.next ? html` ${o.next}` : ''}${o.link ? html` <a href="${o.link.href}">${o.link.text}</a>` : ''}${o.environment ? html` <a href="${paths.environment(o.environment)}">View environment</a>` : ''}</p></div>${o.output ? listingFigure(shownListing({ title: 'Output', lines: o.output.split('\n') })) : ''}`
 

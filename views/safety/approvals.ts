@@ -59,6 +59,7 @@ const dones: Record<string, StateSign> = {
   running: 'working',
   done: 'proven',
   warnings: 'attention',
+  stopped: 'off',
 }
 
 /** How it ended, in a sentence, and its sign. */

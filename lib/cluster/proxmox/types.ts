@@ -119,8 +119,15 @@ export type WriteOutcome =
   | { result: 'warnings'; upid?: Upid | undefined; text: string }
   /**
    * `unknown`: it may or may not have been done (the node went away, or nobody followed the task).
+   * `isCancelled`: somebody has cancelled the job that did the work.
    */
-  | { result: 'failed'; upid?: Upid | undefined; text: string; unknown?: boolean | undefined }
+  | {
+      result: 'failed'
+      upid?: Upid | undefined
+      text: string
+      unknown?: boolean | undefined
+      isCancelled?: boolean | undefined
+    }
 
 /** A started write. `outcome` never rejects, even if the node dies. */
 export type Write = {

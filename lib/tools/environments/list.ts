@@ -1,6 +1,6 @@
 import * as z from 'zod'
 import { clean } from '../../base/log.ts'
-import { describeLease, stateOf } from '../../workspaces/environments/state.ts'
+import { describeLease, nameState, stateOf } from '../../workspaces/environments/state.ts'
 import { defineReadOnlyTool } from '../define-tool.ts'
 import { environmentsOf, labelOf } from './target.ts'
 
@@ -25,7 +25,9 @@ export const environmentList = defineReadOnlyTool({
       const job = environments.job(environment)
       const state = stateOf(environment, job, condition, now)
       const lease = describeLease(environment, now)
-      const text = [`${labelOf(environment)}: ${state}`, address, lease].filter(Boolean).join(', ')
+      const text = [`${labelOf(environment)}: ${nameState({ state, job })}`, address, lease]
+        .filter(Boolean)
+        .join(', ')
       return { text, data: { name, state, vmid, node, address, endsAt, job: job?.id }, settings }
     })
     const files = environments.files.list().filter((file) => !file.isAbstract)

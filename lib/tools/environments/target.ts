@@ -71,7 +71,7 @@ export const followJob = (
       ),
     ])
     return job && job.state !== 'running' && job.state !== 'done'
-      ? { result: 'failed', text: job.text ?? job.state }
+      ? { result: 'failed', text: job.text ?? job.state, isCancelled: job.state === 'cancelled' }
       : { result: 'ok' }
   }
   let started: number | undefined

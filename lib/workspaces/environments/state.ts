@@ -51,6 +51,17 @@ export const stateOf = (
   return condition === 'running' || condition === 'stopped' ? condition : 'unknown'
 }
 
+export type StateName = EnvironmentState | 'cancelled'
+
+/** What people read. Scripts get `failed` for a cancelled build too, because it needs the same next step. */
+export const nameState = ({
+  state,
+  job,
+}: {
+  state: EnvironmentState
+  job: Job | undefined
+}): StateName => (state === 'failed' && job?.state === 'cancelled' ? 'cancelled' : state)
+
 /** `is deleted in 3 h`; undefined without a lease. */
 export const describeLease = (
   { endsAt, deletesAtEnd }: Pick<Environment, 'endsAt' | 'deletesAtEnd'>,

@@ -1,9 +1,11 @@
 /** The pages of jobs, and what a person can do with one. */
+import { once } from 'node:events'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { AppError } from '../../../lib/base/errors.ts'
 import { defineJob } from '../../../lib/jobs/types.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const alice = { name: 'alice', kind: 'person', from: 'web', scope: 'admin' } as const
 
@@ -51,6 +53,34 @@ pages('the list and the job answer as page, text and JSON', async ({ jarvis, id 
   assert.match(await textOf(jarvis.get(`/jobs/${id}.txt`)), 'Reach the disk: The cable is out.')
   assert.match(await textOf(jarvis.get(`/jobs/${id}`, 'alice', 'text/html')), '&lt;b&gt;bold')
   assert.is((await jarvis.get('/jobs/99999')).status, 404)
+})
+
+pages('the step in which a job was cancelled has not failed', async ({ jarvis }) => {
+  let hasBegun = false
+  const endless = defineJob<object>({
+    kind: 'test.endless',
+    target: () => 'guest/302',
+    title: () => 'Build',
+    steps: () => [
+      {
+        name: 'Wait',
+        async run({ signal }) {
+          hasBegun = true
+          await once(signal, 'abort')
+          throw signal.reason
+        },
+      },
+    ],
+  })
+  jarvis.jobs.register(endless)
+  const { id } = jarvis.jobs.start(endless, {}, alice)
+  await until(() => hasBegun)
+  jarvis.jobs.cancel(id, alice)
+  await jarvis.jobs.ended(id)
+  assert.match(await textOf(jarvis.get(`/jobs/${id}.txt`)), /cancelled +Wait/)
+  const page = await textOf(jarvis.get(`/jobs/${id}`, 'alice', 'text/html'))
+  assert.not.match(/<ol class="job-steps">.*?<\/ol>/s.exec(page)![0], 'failed')
+  assert.is((await (await jarvis.get(`/jobs/${id}`)).json()).steps[0].state, 'failed', 'in the API')
 })
 
 pages(

@@ -3,6 +3,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createEnvironmentStore } from '../../../../lib/workspaces/environments/build/store.ts'
+import { nameState, stateOf } from '../../../../lib/workspaces/environments/state.ts'
 import {
   alice,
   openEnvironments,
@@ -66,7 +67,10 @@ const inEachStep = (t: Opened, disturb: (name: string, job: number) => Promise<u
 faults('a build that is cancelled in any phase can go on', async ({ t }) => {
   await inEachStep(t, async (name, job) => {
     t.jobs.cancel(job, alice)
-    assert.is((await t.jobs.ended(job)).state, 'cancelled')
+    const ended = await t.jobs.ended(job)
+    assert.is(ended.state, 'cancelled')
+    const state = stateOf(t.environments.named(name), ended, 'running', 0)
+    if (state !== 'running') assert.is(nameState({ state, job: ended }), 'cancelled', name)
     await retry(t, name)
   })
   assert.is(made(t).length, STEPS.length, 'one container each')
