@@ -64,7 +64,10 @@ export const claimOf = (guest: ApprovedGuest, way: WayBack, room: readonly Room[
   return { guest, notSince, wayBack: { backups: [backup.volid] }, room: forRestore }
 }
 
-export const canSnapshot = async ({ proxmox }: JobSite, ref: GuestRef): Promise<boolean> => {
+export const canSnapshot = async (
+  { proxmox }: { proxmox: Pick<JobSite['proxmox'], 'get'> },
+  ref: GuestRef,
+): Promise<boolean> => {
   const params = { feature: 'snapshot' }
   const answer = await proxmox.get<{ hasFeature?: unknown }>(`${pathOf(ref)}/feature`, params)
   return Boolean(answer.hasFeature)

@@ -4,6 +4,7 @@ import { toAppError } from '../../../base/errors.ts'
 import type { GuestRef } from '../../../cluster/proxmox/guests.ts'
 import { findOwnTask, requireSuccess } from '../../../cluster/proxmox/tasks/own-tasks.ts'
 import type { Upid } from '../../../cluster/proxmox/types.ts'
+import { canSnapshot } from '../../../jobs/steps/way-back.ts'
 import type { JobStep, StepContext } from '../../../jobs/types.ts'
 import { CLEAN_STATE, findContainer, lookUpUnlocked } from './find-container.ts'
 import type { BuildServices } from './services.ts'
@@ -38,8 +39,11 @@ export const snapshotStep = (
       const removal = await proxmox.guests.deleteSnapshot(ref, CLEAN_STATE, { role })
       requireSuccess(await removal.outcome)
     }
+    const isPossible = await canSnapshot(services, ref)
+    // It restarts on every storage, so that the same file always gives the same running services.
     await shutDown(services, ref, signal)
     signal.throwIfAborted()
+    if (!isPossible) return 'none, because its storage takes no snapshots, so it cannot be reset'
     const since = clock.now()
     save({ since })
     const what = { name: CLEAN_STATE, description: 'The state after its build, for a reset' }
@@ -49,8 +53,6 @@ export const snapshotStep = (
       requireSuccess(await outcome)
     } catch (thrown) {
       const { message } = toAppError(thrown)
-      if (/snapshot feature is not available/.test(message))
-        return 'not possible on this storage, so it cannot be reset'
       // There was none a moment ago, so the request of a cancelled attempt has just taken it.
       if (attempt === 1 || !/snapshot name .* already used/.test(message)) throw thrown
     }

@@ -63,6 +63,16 @@ builds('the clean state is that of a stopped container, which runs afterwards', 
   ])
 })
 
+builds('a storage that takes no snapshots is not asked for one', async ({ t }) => {
+  t.lab.world.storage('nvme1')!.type = 'lvm'
+  const settings = settingsOf('web', { platform: { node: 'agent1', storage: 'nvme1' } })
+  const { node, hasSnapshot } = await build(t, settings)
+  assert.not.ok(hasSnapshot)
+  assert.not.ok(t.lab.tasks.on(node!).some(({ type }) => type === 'vzsnapshot'))
+  const { steps } = t.environments.job({ name: 'web' })!
+  assert.ok(steps.some(({ text }) => text?.includes('takes no snapshots')))
+})
+
 builds('ten builds at once are linked clones of a prepared template', async ({ t }) => {
   const { environments, lab } = t
   await succeed(t, environments.create(templateSettingsOf(web), alice, { isTemplate: true }))
