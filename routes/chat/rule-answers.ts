@@ -120,6 +120,7 @@ export const createRules = (app: RulesContext): Rules => {
       const shown = form === 'table' ? asTable(text) : text
       return { intent: command.command, text: shown, tainted: tainting.has(command.command) }
     },
+    isRunning: (id) => servicesOf(app).some((one) => one.applicationId === id && one.isRunning),
     asksForNoChange: (message) => intents().asksForNoChange(message, namesOnly()),
     asksForChange: (message) => intents().asksForChange(message, namesOnly()),
     suggest: (question, request) => intents().suggest(question, world(request)),

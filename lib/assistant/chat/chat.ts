@@ -87,6 +87,8 @@ export type Rules = {
   asksForNoChange(message: string): boolean
   /** Whether it asks for a change, in whatever words. */
   asksForChange(message: string): boolean
+  /** Whether a start would interrupt the application with this id. */
+  isRunning(application: string): boolean
   /** Without a model: says what would work. */
   suggest(message: string, asking: RuleRequest): IntentAnswer
 }

@@ -40,6 +40,7 @@ import {
   NOT_PLANNED,
   ONLY_WHOLE_GUEST,
   UNCHANGED,
+  WHICH_NAMESAKE,
 } from './intents/order-replies.ts'
 import { type OrderReading, readOrder } from './intents/orders.ts'
 import { refuseWrongDisk } from './intents/other-disk.ts'
@@ -384,6 +385,7 @@ const offering = (
 const answerOrder = ({ call, offers, why, language }: OrderReading): IntentAnswer => {
   if (call) return { intent: 'order', text: '', tainted: false, call }
   if (why === 'running') return offering('offer', ALREADY_RUNNING, offers, language)
+  if (why === 'namesake') return offering('offer', WHICH_NAMESAKE, offers, language)
   if (why === 'wholeGuest') return offering('offer', ONLY_WHOLE_GUEST, offers, language)
   return offering(
     'offer',

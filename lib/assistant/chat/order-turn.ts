@@ -66,9 +66,11 @@ export const createOrderTurns = (
     const whyNot = plans.whyNot(plan)
     if (whyNot) return { state: 'failed', why: `The planned order did not run: ${whyNot}.` }
     requesters.set(turn.id, plan.by)
+    const needless = plans.whyNeedless(plan)
     db.tx(() => {
       plans.remove(turn.id)
-      addCall(turn, plan)
+      if (needless) say(turn, needless)
+      else addCall(turn, plan)
     })
     return undefined
   }

@@ -11,7 +11,7 @@ import type { ClusterSnapshot } from '../../cluster/state/types.ts'
 import type { Accounts } from '../../safety/accounts/accounts.ts'
 import { toolNamed } from '../../tools/registry.ts'
 import type { OrderCall } from './intents/order-calls.ts'
-import { dueAtOf } from './intents/timing.ts'
+import { dueAtOf, type OrderTiming } from './intents/timing.ts'
 
 export type PlannedOrderOptions = {
   db: Db
@@ -19,9 +19,12 @@ export type PlannedOrderOptions = {
   timeZone: string
   snapshot(): ClusterSnapshot
   auth: { accounts: Pick<Accounts, 'find' | 'address'> }
+  rules?: { isRunning(application: string): boolean } | undefined
 }
 
-export type PlannedOrder = Required<OrderCall> & {
+type TimedCall = OrderCall & { timing: OrderTiming }
+
+export type PlannedOrder = TimedCall & {
   by: Requester
   /** Tells whether the account is still the one that gave the order. */
   passwordAt: number | undefined
@@ -35,6 +38,9 @@ export type PlannedOrder = Required<OrderCall> & {
 const MAX_LATE_MS = minutes(15)
 /** Timers do not follow the time of day when it is set, so they are kept short. */
 const CHECK_MS = minutes(1)
+
+const nameTarget = ({ args: { application, node }, label }: PlannedOrder): string =>
+  application ? `${harmless(String(application))} ${node ? 'on' : 'in'} ${label}` : label
 
 /** `onDue` is called with the turn whose time has come. */
 export const createPlannedOrders = (
@@ -66,7 +72,7 @@ export const createPlannedOrders = (
 
   return {
     wait,
-    add(turn: number, order: Required<OrderCall>, { kind, name, from }: Requester) {
+    add(turn: number, order: TimedCall, { kind, name, from }: Requester) {
       const plan: Omit<PlannedOrder, 'dueAt'> = {
         ...order,
         by: { kind, name, from, scope: 'operate' },
@@ -83,11 +89,12 @@ export const createPlannedOrders = (
       return row && { ...JSON.parse(row.plan), dueAt: row.due_at }
     },
     /** Fixes the time, counted from now. Returns what to tell the person. */
-    schedule(turn: number, { timing, tool, label }: PlannedOrder): string {
-      const dueAt = dueAtOf(timing, clock.now(), timeZone)
+    schedule(turn: number, plan: PlannedOrder): string {
+      const dueAt = dueAtOf(plan.timing, clock.now(), timeZone)
       db.run('update planned_orders set due_at = ? where turn = ?', [dueAt, turn])
       const time = `${dateTime(dueAt, timeZone).slice(0, 16)} (${timeZone})`
-      return `${toolNamed(tool)?.title}: ${label}, planned for ${time}. If it needs an approval, Jarvis asks then. To cancel it, stop this answer.`
+      const title = plan.starts ? 'Start an application' : toolNamed(plan.tool)?.title
+      return `${title}: ${nameTarget(plan)}, planned for ${time}. If it needs an approval, Jarvis asks then. To cancel it, stop this answer.`
     },
     /** Undefined if the order may run now. */
     whyNot({ by, passwordAt, label, args, timing, dueAt }: PlannedOrder): string | undefined {
@@ -99,6 +106,11 @@ export const createPlannedOrders = (
       const isLate = timing.kind !== 'for' && clock.now() - (dueAt ?? 0) > MAX_LATE_MS
       return isLate ? 'Jarvis was not running at that time' : undefined
     },
+    /** What to tell the person if there is nothing left to do. */
+    whyNeedless: (plan: PlannedOrder): string | undefined =>
+      plan.starts && options.rules?.isRunning(plan.starts)
+        ? `${nameTarget(plan)} is running already, so nothing was changed.`
+        : undefined,
     remove(turn: number) {
       timers.get(turn)?.()
       timers.delete(turn)

@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert'
 import { minutes } from '../../../lib/base/clock.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import { createRules } from '../../../routes/chat/rule-answers.ts'
-import { desk } from '../../support/chat.ts'
+import { calls, desk, said } from '../../support/chat.ts'
 import { openChecked } from '../../support/checked-stage.ts'
 import { approveIn } from '../../support/people-on-stage.ts'
 import { stageSuite } from '../../support/stage.ts'
@@ -37,7 +37,7 @@ const openDemo = async () => {
       .list()
       .find((one) => one.id === id)
       .parts.flatMap(({ kind, state }) => (kind === 'check' ? [] : state))
-  return { stage, alice, ask, run, listStates }
+  return { stage, alice, ask, run, listStates, until }
 }
 
 test('"start" starts all parts of an application, as its page does', async () => {
@@ -59,6 +59,30 @@ test('"start" means the application if the guest of that name runs', async () =>
   assert.is(ask('start 303').call.tool, 'guest_start')
 })
 
+test('an order asks whether it means the application or the guest of the same name', async () => {
+  const { ask } = await openDemo()
+  for (const [order, tools] of Object.entries({
+    'stop homeassistant': ['application_stop', 'guest_shutdown'],
+    'kill homeassistant at 23:00': ['application_stop', 'guest_stop'],
+    'start homeassistant at 07:00': ['application_restart', 'guest_start'],
+  })) {
+    const { call, text, offers } = ask(order)
+    assert.is(call, undefined, order)
+    assert.match(text, 'An application and a guest have this name.')
+    assert.equal(
+      offers.map((offer) => ask(offer).call.tool),
+      tools,
+    )
+  }
+  for (const order of [
+    'stop 303',
+    'stop the guest homeassistant',
+    'shut down homeassistant',
+    'stop homeassistant for 10 minutes',
+  ])
+    assert.is(ask(order).call.tool, 'guest_shutdown', order)
+})
+
 test('an order means the application, unless it names a container', async () => {
   const { ask } = await openDemo()
   assert.equal(ask('restart paperless').call, { tool: 'application_restart', args: PAPERLESS })
@@ -73,13 +97,19 @@ test('an order means the application, unless it names a container', async () => 
 })
 
 test('"start" does not interrupt an application that runs', async () => {
-  const { ask } = await openDemo()
+  const { stage, ask, until } = await openDemo()
   for (const [name, args] of Object.entries({ paperless: PAPERLESS, jellyfin: JELLYFIN })) {
     const { call, text, offers } = ask(`start ${name}`)
     assert.is(call, undefined)
     assert.match(text, 'it was running at my last look')
     assert.equal(ask(offers[0]).call, { tool: 'application_restart', args })
   }
+  const { id } = stage.chat.ask({ text: 'start immich in 5 seconds', caller: desk, origin: 'web' })
+  await until(() => stage.chat.turn(id).state === 'done')
+  const turn = stage.chat.turn(id)
+  assert.match(said(turn), /^Start an application: Immich in 103 management, planned for/)
+  assert.match(said(turn), 'Immich in 103 management is running already')
+  assert.equal(calls(turn), [])
 })
 
 test('"start" does not interrupt one that is still starting, or has one failing part', async () => {

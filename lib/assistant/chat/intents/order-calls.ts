@@ -8,7 +8,13 @@ import { findTarget, type OrderTarget } from './targets.ts'
 import type { OrderTiming } from './timing.ts'
 
 /** `mute`, `unmute`, `pause` and `resume` are no tools; routes/chat/own-orders.ts carries them out. */
-export type OrderCall = { tool: string; args: Record<string, unknown>; timing?: OrderTiming }
+export type OrderCall = {
+  tool: string
+  args: Record<string, unknown>
+  timing?: OrderTiming
+  /** The id of the application that a start for later means. The tool would restart one that runs by then. */
+  starts?: string | undefined
+}
 
 const MiB = 2 ** 20
 const GiB = 2 ** 30

@@ -26,7 +26,7 @@ export type OrderReading = {
   /** Orders that would run, in the language of the message. For buttons. */
   offers: string[]
   /** Why it did not run, as a key of the texts. */
-  why?: 'unsure' | 'later' | 'wholeGuest' | 'running'
+  why?: 'unsure' | 'later' | 'wholeGuest' | 'running' | 'namesake'
 }
 
 const MAX_LENGTH = 120
@@ -66,6 +66,8 @@ type Grammar = {
   mistakes: boolean
   snapshot: ClusterSnapshot
   services: readonly NamedService[]
+  /** `for`: the order is undone after a while. `later`: it has any other time. */
+  when?: 'for' | 'later' | undefined
 }
 
 const readIn = (message: string, grammar: Grammar): OrderReading | undefined => {
@@ -81,7 +83,10 @@ const readIn = (message: string, grammar: Grammar): OrderReading | undefined => 
   // "stop adguard?" asks for an opinion, "can you stop adguard?" for an action.
   if (isQuestion && bare === folded) return undefined
   const [time] = later.exec(bare) ?? []
-  const found = matchForms(time ? without(bare, [time]) : bare, grammar)
+  const when = time && readTiming(time, language)?.kind === 'for' ? 'for' : 'later'
+  const found = time
+    ? matchForms(without(bare, [time]), { ...grammar, when })
+    : matchForms(bare, grammar)
   const order = found && time ? withTime(found, time) : found
   if (!order?.call) return order
   const isDoubtful =
@@ -95,7 +100,7 @@ const readIn = (message: string, grammar: Grammar): OrderReading | undefined => 
 const isExclamation = (message: string, bare: string): boolean =>
   foldCase(message).includes(`${bare.split(' ')[0]},`)
 
-const withTime = ({ language, call, offers }: OrderReading, time: string): OrderReading => {
+const withTime = ({ language, call, offers, why }: OrderReading, time: string): OrderReading => {
   const timing = readTiming(time, language)
   // A shutdown can be undone without any risk, and a mute ends by itself.
   const mayLast = call?.tool === 'guest_shutdown' || call?.tool === 'mute'
@@ -109,6 +114,7 @@ const withTime = ({ language, call, offers }: OrderReading, time: string): Order
     language,
     call: call && { ...call, timing },
     offers: offers.map((offer) => `${offer} ${time}`),
+    ...(why === 'namesake' && { why }),
   }
 }
 
@@ -205,7 +211,8 @@ const readTargets = (
   const ofApplication =
     !kind &&
     ((verb === 'reboot' && readAmbiguousRestart(name, exact, words, grammar)) ||
-      (verb === 'start' && readNamesakeStart(name, exact, grammar)))
+      (verb === 'start' && readNamesakeStart(name, exact, grammar)) ||
+      readNamesakePower(name, verb, exact, words, grammar))
   if (ofApplication) return isUnclear ? { ...ofApplication, call: undefined } : ofApplication
   const callFor = (target: OrderTarget): OrderCall | undefined => {
     const { site } = target.kind === 'node' ? target.node : target.guest
@@ -323,13 +330,43 @@ const readNamesakeStart = (
   return readService(name, 'start', { ...grammar, services })
 }
 
+/**
+ * Asks whether a stop, or a start for later, means a guest or the application of the same name. Only guests are
+ * "shut down", "powered off" or stopped for a while. A guest that is off has to start before its application.
+ */
+const readNamesakePower = (
+  name: string,
+  verb: Verb,
+  targets: readonly OrderTarget[],
+  form: readonly string[],
+  grammar: Grammar,
+): OrderReading | undefined => {
+  const { language, snapshot, when } = grammar
+  const isStop = verb === 'shutdown' || verb === 'force'
+  if (isStop ? when === 'for' : verb !== 'start' || when !== 'later') return undefined
+  const guests = targets
+    .flatMap((one) => (one.kind === 'guest' ? one.guest : []))
+    .filter((guest) => squeeze(guest.name) === squeeze(name))
+  if (!guests.some(({ condition }) => condition === 'running')) return undefined
+  const isHostName = guests.some((guest) => foldCase(guest.name) === name)
+  if (isHostName && form.some((word) => /^(shut|power)/.test(word))) return undefined
+  const services = grammar.services
+    .filter((one) => one.application && one.names.some((said) => squeeze(said) === squeeze(name)))
+    .map((one) => ({ ...one, names: [name] }))
+  const ofApplications = readService(name, verb, { ...grammar, services })?.offers
+  const ofGuests = guests.map((guest) =>
+    wordsFor(verb, nameOfGuest(snapshot, guest), undefined, language),
+  )
+  return ofApplications && { language, offers: [...ofApplications, ...ofGuests], why: 'namesake' }
+}
+
 /** What a service cannot do itself is offered for its guest. */
 const OF_ITS_GUEST = /^(backup|snapshot|test|update|images|rehearse|mute|unmute)$/
 
 const readService = (
   name: string,
   verb: Verb,
-  { language, snapshot, services }: Grammar,
+  { language, snapshot, services, when }: Grammar,
 ): OrderReading | undefined => {
   const [, service, where = ''] =
     /^(pve[a-z-]+|cron|chrony|sshd|postfix|corosync) on (.+)$/.exec(name) ?? []
@@ -356,8 +393,15 @@ const readService = (
     return { language, call: { tool: 'space_free', args }, offers }
   }
   const named = findServices(snapshot, services, name)
+  const isLaterStart = verb === 'start' && when === 'later'
   // The tool that starts an application would interrupt one that runs.
-  if (verb === 'start' && named.length === 1 && named[0]!.application && named[0]!.isRunning) {
+  if (
+    verb === 'start' &&
+    !isLaterStart &&
+    named.length === 1 &&
+    named[0]!.application &&
+    named[0]!.isRunning
+  ) {
     const restart = wordsFor(
       'reboot',
       serviceName(snapshot, named[0]!, true, 'reboot'),
@@ -373,6 +417,7 @@ const readService = (
       const call = own && {
         ...own,
         args: { ...own.args, ...siteArgument(snapshot, (guest ?? one.node)?.site) },
+        ...(isLaterStart && one.application && { starts: one.applicationId }),
       }
       const needsPlace =
         call && ('vmid' in call.args || 'node' in call.args || (/mute$/.test(verb) && length > 1))

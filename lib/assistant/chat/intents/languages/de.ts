@@ -166,6 +166,8 @@ export const de: Language = {
       'Ich sehe es noch nicht: die erste Abfrage läuft.',
     'Which do you mean?': 'Was davon meinst du?',
     'Nothing was changed.': 'Nichts wurde geändert.',
+    'An application and a guest have this name. Which do you mean?':
+      'Eine Anwendung und ein Gast heißen so. Was meinst du?',
     'Do you mean this?': 'Meinst du das?',
     'I cannot plan that, so nothing was changed. Name an exact time, such as 23:30.':
       'Das kann ich nicht planen. Nichts wurde geändert. Nenne eine genaue Zeit wie 23:30.',

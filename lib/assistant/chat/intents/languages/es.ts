@@ -147,6 +147,8 @@ export const es: Language = {
       'Todavía no puedo verlo: la primera lectura está en camino.',
     'Which do you mean?': '¿A cuál te refieres?',
     'Nothing was changed.': 'No se ha cambiado nada.',
+    'An application and a guest have this name. Which do you mean?':
+      'Una aplicación y una máquina tienen este nombre. ¿Cuál quieres decir?',
     'Do you mean this?': '¿Quieres decir esto?',
     'I cannot plan that, so nothing was changed. Name an exact time, such as 23:30.':
       'No puedo planificarlo. No se ha cambiado nada. Indica una hora exacta, como 23:30.',

@@ -150,6 +150,8 @@ export const fr: Language = {
       'Je ne le vois pas encore : la première lecture est en cours.',
     'Which do you mean?': 'Lequel veux-tu dire ?',
     'Nothing was changed.': "Rien n'a été modifié.",
+    'An application and a guest have this name. Which do you mean?':
+      'Une application et une machine portent ce nom. Laquelle voulez-vous dire ?',
     'Do you mean this?': 'Voulez-vous dire ceci ?',
     'I cannot plan that, so nothing was changed. Name an exact time, such as 23:30.':
       'Je ne peux pas le planifier. Rien n’a été modifié. Indiquez une heure exacte, comme 23h30.',
