@@ -191,7 +191,8 @@ export const isUntouchedSince = async (
   service: ServiceState,
   record: DataRecord,
 ): Promise<boolean> => {
-  if (listLasting(record.files).length === 0 || record.missing) return false
+  if (listLasting(record.files).length === 0 || record.losses?.length || record.unlisted)
+    return false
   const present = await listData(reach, service, record)
   const { endedAt, now, places, mounted = [] } = present
   if (endedAt === undefined || now < endedAt) return false

@@ -4,14 +4,16 @@ import { minutes, seconds } from '../../../base/clock.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import { isBelow } from '../../../base/sanitize.ts'
 import { BURST, findRemoval, hasLostMost, isGone, listLasting } from './compare.ts'
-import type { DataFile, DataListing, DataRecord, LostPlace, MissingData } from './types.ts'
+import type { DataFile, DataListing, DataRecord, LostPlace } from './types.ts'
 
 /** If this folder is newer than a record, the whole disk is a copy, as after a restore. */
 export const SYSTEM_FOLDER = '/etc'
-/** An outage is seen up to this long after its service has lost its data. */
-export const SEEN_LATE_MS = minutes(2)
 /** This many lost files are enough to see that the data is back. */
 const MOST_AWAITED = 20
+/** Of the losses that no outage has followed, this many are remembered. */
+const MOST_NOTED = 20
+/** What a service has saved for this long since a loss is data of its own. */
+const TAKES_ROOT_MS = minutes(30)
 
 type Files = Record<string, DataFile>
 type Recorded = Pick<DataRecord, 'now' | 'places' | 'files'>
@@ -160,7 +162,7 @@ const dateReplacement = (
   place: string,
   { now, births }: Pick<DataRecord, 'now' | 'births'>,
   present: DataListing,
-): Omit<LostPlace, 'place' | 'files'> => {
+): Pick<LostPlace, 'remade' | 'replacedAt' | 'formerBornAt'> => {
   const [remade] = lost.flatMap((path) => findRemade(path, place, now, present) ?? [])
   const writes = lost.flatMap((path) => present.files[path]?.writtenAt ?? [])
   const replacedAt = Math.min(present.births[remade ?? ''] ?? present.now, ...writes)
@@ -195,15 +197,6 @@ const pickAwaited = (lost: readonly string[], files: Files, present: DataListing
       }),
   )
 
-export const listLostPlaces = (missing: MissingData | undefined): LostPlace[] => {
-  if (!missing?.place) return []
-  const { place, files, replacedAt, remade, formerBornAt, others = [] } = missing
-  return [{ place, files, replacedAt, remade, formerBornAt }, ...others]
-}
-
-export const isUnlisted = (missing: MissingData | undefined): boolean =>
-  missing !== undefined && (!missing.place || missing.isPartial === true)
-
 /** Takes two records of one run. A place that was empty in the first stays what it was. */
 export const listPassing = (record: DataRecord, known: DataRecord): string[] => {
   const was = listLasting(known.files)
@@ -226,40 +219,40 @@ const measureDeparture = (
   return leftAt > now ? seconds(Math.max(0, present.now - leftAt)) : 0
 }
 
-/** Compares a service with its newest record, and carries on the loss that this record knows of. `at` is in ms. */
-export const followMissing = (
+/** Compares a service with its newest record, and adds the former losses that have not returned. `at` is in ms. */
+export const followLosses = (
   record: DataRecord,
   present: DataListing,
   program: readonly string[],
   at: number,
-): Pick<DataRecord, 'missing'> => {
-  const [awaited, ...others] = listLostPlaces(record.missing).filter(
-    (one) => !hasReturned(one, record.now, present),
+): LostPlace[] => {
+  const known = record.losses ?? []
+  const awaited = known.filter((one) => !hasReturned(one, record.now, present))
+  // A return replaces what has begun in that place, which is no further loss.
+  const settled = known.filter(
+    (one) => one.isReported || (!awaited.includes(one) && record.at - one.at < TAKES_ROOT_MS),
   )
-  if (record.missing?.place && !awaited) return { missing: undefined }
-  const known = awaited && { ...record.missing!, ...awaited, others }
-  if (known?.isReported) return { missing: known }
-  const losses = findLosses(record, present, program)
+  const atStake = Object.entries(record.files).filter(([path]) =>
+    settled.every(({ place, spared }) => !isBelow(path, place) || spared.includes(path)),
+  )
+  const losses = findLosses({ ...record, files: Object.fromEntries(atStake) }, present, program)
   const hasOtherData = listLasting(record.files).some(
     (path) => ![...losses.keys(), ...program].some((place) => isBelow(path, place)),
   )
-  const [latest, ...earlier] = [...losses]
-    .map(([place, lost]) => {
-      const mayPass =
-        hasOtherData && record.passing?.includes(place) && present.folders[place] !== undefined
-      const ago = mayPass ? measureDeparture(lost, record, present) : 0
-      const files = pickAwaited(spread(lost, place, record.files), record.files, present)
-      return { place, at: at - ago, files, ...dateReplacement(lost, place, record, present) }
-    })
-    .sort((a, b) => b.at - a.at)
-  const found = latest && {
-    ...latest,
-    others: earlier
-      .filter((one) => latest.at - one.at <= SEEN_LATE_MS)
-      .map(({ at, ...one }) => one),
-    isReported: record.missing?.isReported,
-  }
-  return { missing: found ?? known }
+  const found = [...losses].map(([place, lost]) => {
+    const mayPass =
+      hasOtherData && record.passing?.includes(place) && present.folders[place] !== undefined
+    const ago = mayPass ? measureDeparture(lost, record, present) : 0
+    const files = pickAwaited(spread(lost, place, record.files), record.files, present)
+    const spared = atStake.flatMap(([path]) =>
+      isBelow(path, place) && !lost.includes(path) ? path : [],
+    )
+    return { place, at: at - ago, files, spared, ...dateReplacement(lost, place, record, present) }
+  })
+  const former = awaited.filter(
+    ({ place, isReported }, index) => isReported || (!losses.has(place) && index < MOST_NOTED),
+  )
+  return [...found, ...former].sort((a, b) => b.at - a.at)
 }
 
 /**

@@ -2,8 +2,7 @@
 import { isBelow } from '../../../base/sanitize.ts'
 import type { FileDifference } from '../baseline/types.ts'
 import { listLasting } from './compare.ts'
-import { listLostPlaces } from './missing.ts'
-import type { DataRecord, MissingData, MovedFolder } from './types.ts'
+import type { DataRecord, LostPlace, MovedFolder } from './types.ts'
 
 type Store = Pick<DataRecord, 'places' | 'files' | 'hasServer'>
 
@@ -21,10 +20,10 @@ export const isPartOfDatabase = (
 
 export const pickMoves = (
   differences: readonly FileDifference[],
-  missing: MissingData,
+  losses: readonly Pick<LostPlace, 'files'>[],
   record: Store,
 ): MovedFolder[] => {
-  const lost = listLostPlaces(missing).flatMap(({ files }) => Object.keys(files))
+  const lost = losses.flatMap(({ files }) => Object.keys(files))
   return differences.flatMap(({ path, movedTo, lacking }) => {
     if (!movedTo || lacking !== 0 || !lost.some((one) => isBelow(one, path))) return []
     const move = { path, movedTo }

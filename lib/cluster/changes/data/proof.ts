@@ -7,10 +7,17 @@ import type { FileDifference } from '../baseline/types.ts'
 import type { ServiceState, Survey } from '../services/types.ts'
 import type { VersionStore } from '../version-store.ts'
 import { dropBelow } from './listing.ts'
-import { isUnlisted, listLostPlaces, SEEN_LATE_MS } from './missing.ts'
 import { pickMoves } from './moves.ts'
-import { compareWithRecord, isAcceptedSince } from './recorder.ts'
-import type { DataRecord, DataRecords, MovedFolder } from './types.ts'
+import { compareWithRecord } from './recorder.ts'
+import {
+  dropReported,
+  hasReport,
+  isAcceptedSince,
+  isOfOutage,
+  listReported,
+  reportOutage,
+} from './reports.ts'
+import type { DataRecord, DataRecords, Findings, MovedFolder } from './types.ts'
 
 /** `since` is the beginning of the outage (ms), and `backSince` its end (monotonic ms). */
 export type Recovery = {
@@ -22,7 +29,7 @@ export type Recovery = {
   isUnwatched?: boolean
 }
 
-/** `places` have lost their data at the time `at` (ms). `isUnlisted`: some of its data, or all of it, could not be listed. */
+/** `places` have lost their data, the last of them at the time `at` (ms). `isUnlisted`: some of its data, or all of it, could not be listed. */
 export type LackingService = {
   name: string
   at: number
@@ -71,7 +78,8 @@ const SETTLES_MS = seconds(30)
 type Attempt = { askedAt: number; dueAt: number; hasEnded?: true }
 
 const hasData = (record: DataRecord | undefined): boolean =>
-  record !== undefined && (record.missing !== undefined || Object.keys(record.files).length > 0)
+  record !== undefined &&
+  Boolean(record.losses?.length || record.unlisted || Object.keys(record.files).length)
 
 export const createDataProof = ({
   clock,
@@ -94,45 +102,52 @@ export const createDataProof = ({
     withData.delete(key)
   }
 
+  /** Returns false if the owner has dismissed a loss meanwhile, which the findings would bring back. */
+  const save = async (
+    machine: Machine,
+    service: ServiceState,
+    record: DataRecord,
+    findings: Findings,
+  ): Promise<boolean> => {
+    const [key, reported] = [machineKey(machine), listReported(findings)]
+    const moves =
+      reported.length > 0
+        ? await listDifferences(machine, service).then(
+            (differences) => pickMoves(differences, reported, record),
+            () => record.moves,
+          )
+        : undefined
+    if (isAcceptedSince(record, versions.dataOf(key)[service.name]?.[0])) return false
+    update(key, service.name, (one) => ({ ...one, ...findings, moves }))
+    return true
+  }
+
   /** Returns false if it has to be tried again. */
   const compare = async (
     service: ServiceState,
     { machine, since }: Pick<Recovery, 'machine' | 'since'>,
     { askedAt }: Pick<Attempt, 'askedAt'>,
   ): Promise<boolean> => {
-    const [key, at] = [machineKey(machine), clock.now()]
-    const [record] = versions.dataOf(key)[service.name] ?? []
-    if (!hasData(record)) return true
-    const found = await compareWithRecord({ ssh, machine }, service, record!, at).catch(
-      () => undefined,
-    )
-    const missing = found ? found.missing : record!.missing
-    const counts = missing?.isReported || (missing?.place && missing.at >= since - SEEN_LATE_MS)
-    const isUnseen = !counts && (!found || found.isPartial)
-    if (isUnseen && clock.monotonic() - askedAt < GIVES_UP_MS) return false
-    const told = counts ? missing : isUnseen ? { at, files: {} } : undefined
-    const moves =
-      counts && missing.place
-        ? await listDifferences(machine, service).then(
-            (differences) => pickMoves(differences, missing, record!),
-            () => missing.moves,
-          )
-        : undefined
-    update(key, service.name, (one) =>
-      isAcceptedSince(record, one)
-        ? one
-        : { ...one, missing: told ? { ...told, moves, isReported: true } : missing },
-    )
-    return true
+    const at = clock.now()
+    const [record] = versions.dataOf(machineKey(machine))[service.name] ?? []
+    if (!record || !hasData(record)) return true
+    const { losses = [], unlisted } = await compareWithRecord(
+      { ssh, machine },
+      service,
+      record,
+      at,
+    ).catch((): Findings => ({ losses: record.losses, unlisted: record.unlisted ?? { at } }))
+    const isKnown = unlisted?.isReported || losses.some((one) => isOfOutage(one, since))
+    if (unlisted && !isKnown && clock.monotonic() - askedAt < GIVES_UP_MS) return false
+    return save(machine, service, record, reportOutage({ losses, unlisted }, since))
   }
 
   const reportNoted = (key: string): void => {
     const { since = 0, until = 0 } = suspected.get(key) ?? {}
     if (clock.now() > until) return
     for (const [name, [record]] of Object.entries(versions.dataOf(key))) {
-      const { missing } = record ?? {}
-      if (missing?.place && missing.at >= since - SEEN_LATE_MS)
-        update(key, name, (one) => ({ ...one, missing: { ...missing, isReported: true } }))
+      if (record?.losses?.some((one) => !one.isReported && isOfOutage(one, since)))
+        update(key, name, (one) => ({ ...one, ...reportOutage(one, since) }))
     }
   }
 
@@ -181,9 +196,18 @@ export const createDataProof = ({
       const key = machineKey(machine)
       return enqueue(key, async () => {
         for (const service of surveyOf(key)?.services ?? []) {
-          const { at: since = 0, isReported } =
-            versions.dataOf(key)[service.name]?.[0]?.missing ?? {}
-          if (isReported) await compare(service, { machine, since }, { askedAt: clock.monotonic() })
+          const [record] = versions.dataOf(key)[service.name] ?? []
+          if (!record || !hasReport(record)) continue
+          // Without an outage, only data that was out of sight can show a new loss.
+          const compared = record.unlisted ? record.places : []
+          const found = await compareWithRecord(
+            { ssh, machine },
+            service,
+            record,
+            clock.now(),
+            compared,
+          ).catch(() => undefined)
+          if (found) await save(machine, service, record, found)
         }
       })
     },
@@ -192,20 +216,32 @@ export const createDataProof = ({
         lacking.set(
           key,
           Object.entries(versions.dataOf(key)).flatMap(([name, [record]]) => {
-            const { missing } = record ?? {}
-            const places = listLostPlaces(missing).map(({ place }) => place)
-            if (!missing?.isReported) return []
-            const { at, moves = [] } = missing
-            return { name, at, places, isUnlisted: isUnlisted(missing), moves }
+            if (!record || !hasReport(record)) return []
+            const { unlisted, moves = [] } = record
+            const reported = listReported(record)
+            const times = [...reported, ...(unlisted?.isReported ? [unlisted] : [])].map(
+              ({ at }) => at,
+            )
+            const places = [...new Set(reported.map(({ place }) => place))]
+            return {
+              name,
+              at: Math.max(...times),
+              places,
+              isUnlisted: unlisted !== undefined,
+              moves,
+            }
           }),
         )
       return lacking.get(key)!
     },
     accept: (key, service) =>
-      update(key, service, ({ missing, ...record }) => {
-        const lost = listLostPlaces(missing).map(({ place }) => place)
+      update(key, service, (record) => {
         // A record from before the loss would lead to the same finding again.
-        return dropBelow(record, missing && record.at < missing.at ? lost : [])
+        const later = listReported(record).filter(({ at }) => record.at < at)
+        return dropBelow(
+          { ...record, ...dropReported(record) },
+          later.map(({ place }) => place),
+        )
       }),
     forget(key) {
       lacking.delete(key)

@@ -20,18 +20,11 @@ import {
   type MachineAccess,
   readContents,
 } from './listing.ts'
-import {
-  followMissing,
-  isUnlisted,
-  keepVanished,
-  listAbandoned,
-  listLostPlaces,
-  listMadeAgain,
-  listPassing,
-} from './missing.ts'
+import { followLosses, keepVanished, listAbandoned, listMadeAgain, listPassing } from './missing.ts'
+import { dropReported, hasReport, isAcceptedSince, reportSince } from './reports.ts'
 import { readServer } from './tables/reading.ts'
 import type { ServerRecord } from './tables/types.ts'
-import type { DataFile, DataRecord, DataRecords } from './types.ts'
+import type { DataFile, DataRecord, DataRecords, Findings, LostPlace } from './types.ts'
 
 export const RENEWS_MS = hours(1)
 /** Going back may skip two later versions. */
@@ -133,14 +126,18 @@ const isDue = (
   return at - last.at >= restsMs || hasStartedSince(service, last)
 }
 
-/** `isPartial`: a share has not answered, so its data is left out. `at` is in ms. Throws `unreachable` if nothing can be listed. */
+/**
+ * Looks for new losses in `compared`, and for the return of all former ones. `at` is in ms. Throws `unreachable` if
+ * nothing can be listed.
+ */
 export const compareWithRecord = async (
   reach: MachineAccess,
   service: ServiceState,
   record: DataRecord,
   at: number,
-): Promise<Pick<DataRecord, 'missing'> & { isPartial: boolean }> => {
-  const lost = listLostPlaces(record.missing)
+  compared: string[] = record.places,
+): Promise<Findings & { losses: LostPlace[] }> => {
+  const { losses: lost = [], unlisted: doubt, moves } = record
   const files: DataRecord['files'] = Object.assign(
     {},
     ...lost.map((one) => one.files),
@@ -150,22 +147,20 @@ export const compareWithRecord = async (
   await addContents(reach, present, listMadeAgain(record, present))
   const places = [...record.places, ...lost.map(({ place }) => place)]
   const reached = dropBelow(present, listAbandoned({ places, files }, present))
-  const unlisted = present.lacksShares ? (record.shares ?? []) : []
+  const silent = present.lacksShares ? (record.shares ?? []) : []
   const program = Object.keys(service.program?.places ?? {})
-  const found = followMissing(dropBelow(record, unlisted), reached, program, at)
+  const inSight = { ...dropBelow(record, silent), places: compared }
+  const found = followLosses(inSight, reached, program, at)
+  // What was out of sight at the end of an outage still belongs to that outage.
+  const losses = doubt?.isReported ? reportSince(found, doubt.at) : found
   // A share that was silent before the start is no news, but one that has fallen silent with it stays in doubt.
-  const isPartial = unlisted.length > 0 && (!record.lacksShares || isUnlisted(record.missing))
-  const { at: since = at, isReported } = record.missing ?? {}
-  const doubt = isPartial ? { at: since, files: {}, isReported } : undefined
-  const missing = found.missing ? { ...found.missing, isPartial: isPartial || undefined } : doubt
-  return { missing, isPartial }
+  const isPartial = silent.length > 0 && (!record.lacksShares || doubt !== undefined)
+  return {
+    losses,
+    unlisted: isPartial ? (doubt ?? { at }) : undefined,
+    moves: hasReport({ losses }) ? moves : undefined,
+  }
 }
-
-/** The owner may dismiss a loss while a listing runs, which then must not bring it back. */
-export const isAcceptedSince = (
-  before: DataRecord | undefined,
-  now: DataRecord | undefined,
-): boolean => before?.missing?.isReported === true && !now?.missing
 
 /** The end of an outage may come long after the start, so the new record notes what that start has lacked. */
 const carryOver = async (
@@ -176,16 +171,14 @@ const carryOver = async (
 ): Promise<void> => {
   const isNewRun = hasStartedSince(service, known)
   const compares =
-    known.missing?.isReported ||
-    isUnlisted(known.missing) ||
-    (isNewRun && Object.keys(known.files).length > 0)
-  // What a service removes within one run is its work, so only the shares that were out of sight remain to be compared.
-  const places = known.lacksShares && !isNewRun ? (known.shares ?? []) : known.places
-  const found = compares
-    ? await compareWithRecord(reach, service, { ...known, places }, record.at)
+    hasReport(known) || known.unlisted || (isNewRun && Object.keys(known.files).length > 0)
+  // What a service removes within one run is its work, so only what was out of sight remains to be compared.
+  const unseen = known.lacksShares ? (known.shares ?? []) : known.unlisted ? known.places : []
+  const { losses, unlisted, moves } = compares
+    ? await compareWithRecord(reach, service, known, record.at, isNewRun ? known.places : unseen)
     : known
+  Object.assign(record, { losses, unlisted, moves })
   record.passing = isNewRun ? known.passing : listPassing(record, known)
-  record.missing = found.missing
   if (!isNewRun) keepVanished(record, known)
 }
 
@@ -221,8 +214,7 @@ export const recordData = async (
     Object.fromEntries(
       Object.entries(store.dataOf(key)).filter(
         // A reported loss outlasts its service, because its end would be told as the return of the data.
-        ([name, [newest]]) =>
-          newest?.missing?.isReported || services.some((one) => one.name === name),
+        ([name, [newest]]) => hasReport(newest) || services.some((one) => one.name === name),
       ),
     )
   let all = readAll()
@@ -236,7 +228,8 @@ export const recordData = async (
       // An update that has begun since the look may have changed the data already.
       if (!(await hasRunSince(reach, one.service, (at - (lagMs ?? 0)) / 1000))) continue
       all = readAll()
-      if (isAcceptedSince(known[0], all[one.service.name]?.[0])) record.missing = undefined
+      if (isAcceptedSince(known[0], all[one.service.name]?.[0]))
+        Object.assign(record, dropReported(record))
       const former = known.filter(({ version }) => version !== record.version)
       all[one.service.name] = [record, ...former].slice(0, MOST_VERSIONS)
       store.saveData(key, all)

@@ -59,9 +59,16 @@ export type DataListing = {
   restartedAt?: number | undefined
 }
 
+/** A service has been seen to run without the data of this place. `at` is in ms by the clock of Jarvis. */
 export type LostPlace = {
   place: string
+  at: number
+  /** Some of the lost files, by which their return is seen. */
   files: Record<string, DataFile>
+  /** The files of the place that were not lost, and so can still be. */
+  spared: string[]
+  /** It was found at the end of an outage, and so is a problem. */
+  isReported?: true | undefined
   /** All that has taken their place is from this time or later. */
   replacedAt?: number | undefined
   /** This folder was made anew in place of theirs. */
@@ -78,20 +85,13 @@ export type MovedFolder = {
   isPartOfDatabase?: true | undefined
 }
 
-/** A service has been seen to run without this data. `at` is in ms by the clock of Jarvis. */
-export type MissingData = Pick<LostPlace, 'replacedAt' | 'remade' | 'formerBornAt'> & {
-  /** Undefined if the data could not be listed. */
-  place?: string | undefined
-  at: number
-  /** Some of the lost files, by which their return is seen. */
-  files: Record<string, DataFile>
-  /** Further places that were lost with it. */
-  others?: LostPlace[] | undefined
+/** What the comparisons of a service have found so far. */
+export type Findings = {
+  /** The newest comes first. */
+  losses?: LostPlace[] | undefined
+  /** Some of the data, or all of it, could not be listed since this time (ms). */
+  unlisted?: Pick<LostPlace, 'at' | 'isReported'> | undefined
   moves?: MovedFolder[] | undefined
-  /** Beside these losses, a share could not be listed. */
-  isPartial?: true | undefined
-  /** It was found at the end of an outage, and so is a problem. */
-  isReported?: true | undefined
 }
 
 /** The data of a service while one version of it worked. `at` is in ms by the clock of Jarvis. */
@@ -106,8 +106,7 @@ export type DataRecord = Pick<
   loadedAt: number
   /** Files only pass through these places: most of them have left while the service worked. */
   passing?: string[] | undefined
-  missing?: MissingData | undefined
-}
+} & Findings
 
 /** The records of a machine by the name of their service, the newest first. */
 export type DataRecords = Record<string, DataRecord[]>

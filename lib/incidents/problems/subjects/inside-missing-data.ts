@@ -29,7 +29,7 @@ const listLacking: Judge = (_, machine, { changes }) =>
             ? [
                 `It runs again, but the data that it had in ${list(folders)} is gone or has been replaced.`,
                 ...(moved.length > 0 ? [`${someOf(moved, 2)}.`] : []),
-                ...(isUnlisted ? ['Jarvis cannot list its data on a share.'] : []),
+                ...(isUnlisted ? ['Jarvis cannot list all of its data.'] : []),
               ]
             : ['It runs again, but Jarvis cannot list its data.'],
       },

@@ -424,7 +424,7 @@ const takeNext = () =>
 for (const [name, steps, place] of STARTS)
   test(`a service that ${name} ${place ? 'lacks' : 'has'} its data`, async () => {
     const { record } = await play(steps)
-    assert.is((await compare(record)).missing?.place, place)
+    assert.is((await compare(record)).losses[0]?.place, place)
   })
 
 test('lost data is back with its old files, and not with new ones', async () => {
@@ -433,9 +433,9 @@ test('lost data is back with its old files, and not with new ones', async () => 
   })
   const next = { ...(await takeNext()), ...(await compare(record)) }
   await sh('header 1 1 9 >shop.db; seq 999 >journal')
-  assert.is((await compare(next)).missing?.place, SHOP)
+  assert.is((await compare(next)).losses[0]?.place, SHOP)
   await sh('rm ./*; mv /srv/aside/* .')
-  assert.is((await compare(next)).missing, undefined)
+  assert.equal((await compare(next)).losses, [])
 })
 
 test('a record keeps a database that is deleted while its service runs, but no files that only pass through', async () => {
@@ -449,7 +449,7 @@ test('a small folder that is made anew is lost', async () => {
   const { record } = await play({
     off: 'rm -r pages; mkdir pages; echo Quince | tee pages/a.txt pages/b.txt',
   })
-  assert.is((await compare(record)).missing?.place, `${SHOP}/pages`)
+  assert.is((await compare(record)).losses[0]?.place, `${SHOP}/pages`)
 })
 
 for (const [how, back] of [
@@ -465,9 +465,9 @@ for (const [how, back] of [
     })
     const next = { ...(await takeNext()), ...(await compare(record)) }
     await sh('seq 99 >/srv/till/orders')
-    assert.is((await compare(next)).missing?.place, '/srv/till')
+    assert.is((await compare(next)).losses[0]?.place, '/srv/till')
     await sh(`rm /srv/till/orders; ${back}`)
-    assert.is((await compare(next)).missing, undefined)
+    assert.equal((await compare(next)).losses, [])
   })
 
 test.run()

@@ -2,7 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { hours, minutes, seconds } from '../../../../lib/base/clock.ts'
-import { followMissing } from '../../../../lib/cluster/changes/data/missing.ts'
+import { followLosses } from '../../../../lib/cluster/changes/data/missing.ts'
 import { pickMoves } from '../../../../lib/cluster/changes/data/moves.ts'
 import { createDataProof } from '../../../../lib/cluster/changes/data/proof.ts'
 import { recordData } from '../../../../lib/cluster/changes/data/recorder.ts'
@@ -64,10 +64,15 @@ const openShop = async () => {
       .listLacking(key)
       .flatMap(({ places, isUnlisted }) => [...places, ...(isUnlisted ? ['unlisted'] : [])])
   /** `meanwhile` happens while the service is down. */
-  const fail = async (meanwhile = () => {}, isComparedFirst = false) => {
+  const fail = async (
+    meanwhile = () => {},
+    isComparedFirst = false,
+    beforeComparison = () => {},
+  ) => {
     const since = pass(minutes(10))
     meanwhile()
     if (!isComparedFirst) await start()
+    await beforeComparison()
     const recovery = { machine, services: [service.name], since, backSince: now }
     while (!proof.hasCompared(recovery)) {
       await work
@@ -217,6 +222,68 @@ test('a loss that is dismissed while a record is taken stays dismissed', async (
   assert.equal(shop.listLacking(), [])
 })
 
+test('a second start in one outage does not forget what the first has lacked', async () => {
+  const shop = await openShop()
+  const startAgain = () => {
+    shop.pass(minutes(5))
+    shop.empty(INBOX)
+    return shop.start()
+  }
+  assert.equal(await shop.fail(() => shop.empty(PHOTOS), false, startAgain), [INBOX, PHOTOS])
+})
+
+for (const isComparedFirst of [false, true]) {
+  const order = `compared ${isComparedFirst ? 'before' : 'after'} the new record`
+
+  test(`an open loss hides no loss of the next outage, ${order}`, async () => {
+    const shop = await openShop()
+    await shop.fail(() => shop.empty(INBOX), isComparedFirst)
+    assert.equal(await shop.fail(() => shop.empty(PHOTOS), isComparedFirst), [PHOTOS, INBOX])
+  })
+
+  for (const lose of ['start', 'fail'])
+    test(`a folder that returns after a ${lose} hides no loss of another, ${order}`, async () => {
+      const shop = await openShop()
+      shop.empty(INBOX)
+      await shop[lose]()
+      const swap = () => Object.assign(shop.disk, { [INBOX]: shop.whole(INBOX) })
+      assert.equal(await shop.fail(() => swap() && shop.empty(PHOTOS), isComparedFirst), [PHOTOS])
+    })
+}
+
+test('Dismiss before or during a comparison does not cover the loss of that outage', async () => {
+  for (const isDuring of [false, true]) {
+    const shop = await openShop()
+    await shop.fail(() => shop.empty(INBOX))
+    const dismissOnce = () => {
+      shop.onCommand = () => {}
+      shop.dismiss()
+    }
+    const dismiss = isDuring ? () => Object.assign(shop, { onCommand: dismissOnce }) : dismissOnce
+    assert.equal(await shop.fail(() => shop.empty(PHOTOS), false, dismiss), [PHOTOS])
+  }
+})
+
+test('neither work nor an ordinary restart adds to an open loss', async () => {
+  const shop = await openShop()
+  await shop.fail(() => shop.empty(PHOTOS))
+  await shop.turnOver(INBOX)
+  shop.empty(INDEX)
+  await shop.proof.compareAgain(machine)
+  await shop.start()
+  await shop.proof.compareAgain(machine)
+  assert.equal(shop.listLacking(), [PHOTOS])
+})
+
+test('old files that return in an outage do not make up for those with which the service has worked since', async () => {
+  const shop = await openShop()
+  shop.empty(INDEX)
+  await shop.start()
+  await shop.turnOver(INDEX)
+  const told = await shop.fail(() => Object.assign(shop.disk, { [INDEX]: shop.whole(INDEX) }))
+  assert.equal(told, [INDEX])
+})
+
 const toFile = (name, bytes, at, more = {}) => ({
   identity: `${name}.${at}`,
   bytes,
@@ -236,16 +303,16 @@ test('of two moved folders, the larger one neither hides the other nor ends the 
   const fresh = { [`${db}/rows`]: toFile('rows', 450_000, 600) }
   const births = { [PHOTOS]: 1, [albums]: 600, [db]: 600 }
   const present = { now: 700, files: fresh, folders: { [PHOTOS]: 600 }, births }
-  const { missing } = followMissing(record, present, [], 700_000)
+  const [missing] = followLosses(record, present, [], 700_000)
   assert.ok(missing.files[`${db}/rows`])
-  const reported = { ...record, missing: { ...missing, isReported: true } }
+  const reported = { ...record, losses: [{ ...missing, isReported: true }] }
   const findAfter = (more) =>
-    followMissing(
+    followLosses(
       reported,
       { ...present, now: 900, files: { ...files, ...more }, births: { ...births, [albums]: 1 } },
       [],
       900_000,
-    ).missing
+    )[0]
   assert.ok(findAfter(fresh))
   assert.is(findAfter({}), undefined)
 })
@@ -254,19 +321,40 @@ test('the return of a moved folder leaves the loss of a database beside it', () 
   const files = { '/srv/a/shop.db': toFile('db', 900, 1), '/srv/a/pages/1': toFile('1', 900, 1) }
   const list = (some) => ({ now: 700, files: some, folders: { '/srv/a': 600 }, births: {} })
   const record = { now: 500, at: 500_000, places: ['/srv/a'], files }
-  const { missing } = followMissing(record, list({}), [], 700_000)
-  const reported = { ...record, missing: { ...missing, isReported: true } }
+  const [missing] = followLosses(record, list({}), [], 700_000)
+  const reported = { ...record, losses: [{ ...missing, isReported: true }] }
   const { '/srv/a/shop.db': _, ...pages } = files
-  assert.ok(followMissing(reported, list(pages), [], 900_000).missing)
-  assert.is(followMissing(reported, list(files), [], 900_000).missing, undefined)
+  assert.ok(followLosses(reported, list(pages), [], 900_000)[0])
+  assert.is(followLosses(reported, list(files), [], 900_000)[0], undefined)
+})
+
+test('the return of a database leaves a later loss in the same folder', () => {
+  const db = { '/srv/a/shop.db': toFile('db', 90, 1, { content: { schema: [1, 1], ends: [] } }) }
+  const pages = { '/srv/a/1': toFile('1', 900, 1) }
+  const list = (files, now) => ({
+    now,
+    at: now * 1000,
+    files,
+    places: ['/srv/a'],
+    folders: {},
+    births: {},
+  })
+  const first = list({ ...db, ...pages }, 500)
+  const [loss] = followLosses(first, list(pages, 700), [], 700_000)
+  for (const record of [first, list(pages, 700)]) {
+    const reported = { ...record, losses: [{ ...loss, isReported: true }] }
+    const findAfter = (files) =>
+      followLosses(reported, list(files, 900), [], 900_000).flatMap((one) => Object.keys(one.files))
+    assert.equal([pages, db, first.files].map(findAfter), [['/srv/a/shop.db'], ['/srv/a/1'], []])
+  }
 })
 
 test('a last save is told from a new file within one second, unless its time is rounded', () => {
   const lost = { place: '/srv', files: { '/srv/a': toFile('a', 900, 1) }, replacedAt: 600.7 }
-  const record = { now: 650, places: [], files: {}, missing: { ...lost, isReported: true } }
+  const record = { now: 650, places: [], files: {}, losses: [{ ...lost, isReported: true }] }
   const isBack = (writtenAt) => {
     const files = { '/srv/a': toFile('a', 901, 690, { writtenAt }) }
-    return !followMissing(record, { now: 700, files, folders: {}, births: {} }, [], 0).missing
+    return !followLosses(record, { now: 700, files, folders: {}, births: {} }, [], 0)[0]
   }
   assert.equal([599, 600.2, 600, 600.8].map(isBack), [true, true, false, false])
 })
@@ -279,9 +367,9 @@ test('an older folder that takes the place of the lost one does not bring its da
     births: { '/srv/a': bornAt },
   })
   const record = { ...list(400, 50), places: ['/srv/a'] }
-  const { missing } = followMissing(record, list(600, 600), [], 0)
-  const reported = { ...record, missing: { ...missing, isReported: true } }
-  const isBack = (bornAt) => !followMissing(reported, list(800, bornAt), [], 0).missing
+  const [missing] = followLosses(record, list(600, 600), [], 0)
+  const reported = { ...record, losses: [{ ...missing, isReported: true }] }
+  const isBack = (bornAt) => !followLosses(reported, list(800, bornAt), [], 0)[0]
   assert.equal([20, 50].map(isBack), [false, true])
 })
 
@@ -290,7 +378,7 @@ test('only the whole store of a database server can go back', () => {
   const missing = { place: '/srv', files: { '/srv/db/shop/rows': file } }
   const files = { ...missing.files, '/srv/db/log': file, '/srv/old/rows': file }
   const isPart = (path, hasServer) =>
-    pickMoves([{ path, movedTo: '/srv/old', lacking: 0 }], missing, {
+    pickMoves([{ path, movedTo: '/srv/old', lacking: 0 }], [missing], {
       places: ['/srv'],
       files,
       hasServer,
@@ -309,14 +397,14 @@ test('a file beside a database does not prove its return, unless the whole disk 
     now: 650,
     places: [],
     files: {},
-    missing: { place: '/srv', files, replacedAt: 600, isReported: true },
+    losses: [{ place: '/srv', files, replacedAt: 600, isReported: true }],
   }
   const isBack = (some, systemBornAt) => {
     const present = { ...some, '/srv/db': toFile('db', 900, 700) }
     const births = { '/etc': systemBornAt }
-    return !followMissing(record, { now: 800, files: present, folders: {}, births }, [], 0).missing
+    return !followLosses(record, { now: 800, files: present, folders: {}, births }, [], 0)[0]
   }
-  record.missing.replacedAt = 5
+  record.losses[0].replacedAt = 5
   assert.not.ok(isBack(settings, 10), 'a file from an image is older than the guest')
   assert.equal([isBack(settings, 1), isBack(settings, 700), isBack({}, 700)], [false, true, false])
 })
