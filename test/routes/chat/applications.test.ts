@@ -101,7 +101,7 @@ test('"start" does not interrupt an application that runs', async () => {
   for (const [name, args] of Object.entries({ paperless: PAPERLESS, jellyfin: JELLYFIN })) {
     const { call, text, offers } = ask(`start ${name}`)
     assert.is(call, undefined)
-    assert.match(text, 'it was running at my last look')
+    assert.match(text, 'all or part of it may be running')
     assert.equal(ask(offers[0]).call, { tool: 'application_restart', args })
   }
   const { id } = stage.chat.ask({ text: 'start immich in 5 seconds', caller: desk, origin: 'web' })

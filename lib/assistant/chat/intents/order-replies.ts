@@ -11,7 +11,7 @@ export const UNCHANGED = 'Nothing was changed. Do you mean this?'
 export const ONLY_WHOLE_GUEST =
   'Nothing was changed: I cannot see what runs this application in its guest, so I cannot restart it alone. Shall I reboot the whole guest?'
 export const ALREADY_RUNNING =
-  'Nothing was changed, because it was running at my last look. Shall I restart it?'
+  'Nothing was changed, because all or part of it may be running. Shall I restart it?'
 export const WHICH_NAMESAKE =
   'Nothing was changed. An application and a guest have this name. Which do you mean?'
 export const NO_ORDER = 'Nothing was changed: I do not take that as an order.'

@@ -46,7 +46,7 @@ export type NamedService = {
   /** It stands for a whole application, which `application_restart` finds by this name or id. */
   application?: string | undefined
   applicationId?: string | undefined
-  /** All units and containers of that application were running at the last look. */
+  /** A restart might interrupt a unit or container of that application, and none was stopped on purpose. */
   isRunning?: boolean | undefined
 }
 
