@@ -219,6 +219,30 @@ const measureDeparture = (
   return leftAt > now ? seconds(Math.max(0, present.now - leftAt)) : 0
 }
 
+const listSpared = (lost: readonly string[], place: string, files: Files): string[] => {
+  const paths = listLasting(files).filter((path) => isBelow(path, place))
+  const rest = paths.filter((path) => !lost.includes(path))
+  return hasLostMost(rest, paths, files)
+    ? rest
+    : rest.filter((path) => files[path]!.content?.schema)
+}
+
+/** A return replaces what has begun in the place of the `settled` losses, which is no further loss. */
+const pickAtStake = (
+  files: Files,
+  settled: readonly LostPlace[],
+  returned: readonly LostPlace[],
+): Files => {
+  const substitutes = settled.flatMap((one) => (returned.includes(one) && one.substitutes) || [])
+  return Object.fromEntries(
+    Object.entries(files).filter(
+      ([path]) =>
+        !substitutes.some((place) => isBelow(path, place)) &&
+        settled.every(({ place, spared }) => !isBelow(path, place) || spared.includes(path)),
+    ),
+  )
+}
+
 /** Compares a service with its newest record, and adds the former losses that have not returned. `at` is in ms. */
 export const followLosses = (
   record: DataRecord,
@@ -227,31 +251,44 @@ export const followLosses = (
   at: number,
 ): LostPlace[] => {
   const known = record.losses ?? []
-  const awaited = known.filter((one) => !hasReturned(one, record.now, present))
-  // A return replaces what has begun in that place, which is no further loss.
-  const settled = known.filter(
-    (one) => one.isReported || (!awaited.includes(one) && record.at - one.at < TAKES_ROOT_MS),
+  const returned = known.filter((one) => hasReturned(one, record.now, present))
+  const isYoung = (one: LostPlace): boolean => record.at - one.at < TAKES_ROOT_MS
+  // No record shows the service at work without this data, which may even have come late, so its absence is news again.
+  const isNews = (one: LostPlace): boolean =>
+    !one.isReported &&
+    isYoung(one) &&
+    !record.passing?.includes(one.place) &&
+    record.places.some((place) => isBelow(one.place, place))
+  const settled = known.filter((one) =>
+    returned.includes(one)
+      ? one.isReported || isYoung(one)
+      : isNews(one) || (one.isReported && isYoung(one)),
   )
-  const atStake = Object.entries(record.files).filter(([path]) =>
-    settled.every(({ place, spared }) => !isBelow(path, place) || spared.includes(path)),
-  )
-  const losses = findLosses({ ...record, files: Object.fromEntries(atStake) }, present, program)
+  const atStake = pickAtStake(record.files, settled, returned)
+  const losses = findLosses({ ...record, files: atStake }, present, program)
   const hasOtherData = listLasting(record.files).some(
     (path) => ![...losses.keys(), ...program].some((place) => isBelow(path, place)),
   )
-  const found = [...losses].map(([place, lost]) => {
+  const found = [...losses].map(([place, lost]): LostPlace => {
     const mayPass =
       hasOtherData && record.passing?.includes(place) && present.folders[place] !== undefined
-    const ago = mayPass ? measureDeparture(lost, record, present) : 0
-    const files = pickAwaited(spread(lost, place, record.files), record.files, present)
-    const spared = atStake.flatMap(([path]) =>
-      isBelow(path, place) && !lost.includes(path) ? path : [],
-    )
-    return { place, at: at - ago, files, spared, ...dateReplacement(lost, place, record, present) }
+    return {
+      place,
+      at: at - (mayPass ? measureDeparture(lost, record, present) : 0),
+      files: pickAwaited(spread(lost, place, record.files), record.files, present),
+      spared: listSpared(lost, place, atStake),
+      substitutes: present.places.filter(
+        (one) => !record.places.some((was) => isBelow(was, one) || isBelow(one, was)),
+      ),
+      ...dateReplacement(lost, place, record, present),
+    }
   })
-  const former = awaited.filter(
-    ({ place, isReported }, index) => isReported || (!losses.has(place) && index < MOST_NOTED),
-  )
+  const former = known
+    .filter((one) => !returned.includes(one))
+    .flatMap((one, index) => {
+      if (isNews(one)) return { ...one, at }
+      return one.isReported || (!losses.has(one.place) && index < MOST_NOTED) ? one : []
+    })
   return [...found, ...former].sort((a, b) => b.at - a.at)
 }
 

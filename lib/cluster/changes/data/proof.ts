@@ -8,7 +8,7 @@ import type { ServiceState, Survey } from '../services/types.ts'
 import type { VersionStore } from '../version-store.ts'
 import { dropBelow } from './listing.ts'
 import { pickMoves } from './moves.ts'
-import { compareWithRecord } from './recorder.ts'
+import { compareWithRecord, listToCompare } from './recorder.ts'
 import {
   dropReported,
   hasReport,
@@ -199,7 +199,7 @@ export const createDataProof = ({
           const [record] = versions.dataOf(key)[service.name] ?? []
           if (!record || !hasReport(record)) continue
           // Without an outage, only data that was out of sight can show a new loss.
-          const compared = record.unlisted ? record.places : []
+          const compared = record.unlisted ? listToCompare(service, record) : []
           const found = await compareWithRecord(
             { ssh, machine },
             service,

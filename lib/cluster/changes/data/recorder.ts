@@ -162,6 +162,13 @@ export const compareWithRecord = async (
   }
 }
 
+/** What a service removes within one run is its work, so only what was out of sight remains to be compared then. */
+export const listToCompare = (service: ServiceState, record: DataRecord): string[] => {
+  if (hasStartedSince(service, record)) return record.places
+  if (record.lacksShares) return record.shares ?? []
+  return record.unlisted ? record.places : []
+}
+
 /** The end of an outage may come long after the start, so the new record notes what that start has lacked. */
 const carryOver = async (
   reach: MachineAccess,
@@ -172,10 +179,8 @@ const carryOver = async (
   const isNewRun = hasStartedSince(service, known)
   const compares =
     hasReport(known) || known.unlisted || (isNewRun && Object.keys(known.files).length > 0)
-  // What a service removes within one run is its work, so only what was out of sight remains to be compared.
-  const unseen = known.lacksShares ? (known.shares ?? []) : known.unlisted ? known.places : []
   const { losses, unlisted, moves } = compares
-    ? await compareWithRecord(reach, service, known, record.at, isNewRun ? known.places : unseen)
+    ? await compareWithRecord(reach, service, known, record.at, listToCompare(service, known))
     : known
   Object.assign(record, { losses, unlisted, moves })
   record.passing = isNewRun ? known.passing : listPassing(record, known)

@@ -65,8 +65,10 @@ export type LostPlace = {
   at: number
   /** Some of the lost files, by which their return is seen. */
   files: Record<string, DataFile>
-  /** The files of the place that were not lost, and so can still be. */
+  /** These files of the place were not lost, and losing them would count by itself. */
   spared: string[]
+  /** The service has begun to use these places with the loss, such as a new volume. */
+  substitutes?: string[] | undefined
   /** It was found at the end of an outage, and so is a problem. */
   isReported?: true | undefined
   /** All that has taken their place is from this time or later. */

@@ -284,6 +284,73 @@ test('old files that return in an outage do not make up for those with which the
   assert.equal(told, [INDEX])
 })
 
+test('the old volume takes the place of the new one without a further loss', async () => {
+  const shop = await openShop()
+  const [OLD, NEW] = ['/srv/volumes/old', '/srv/volumes/new']
+  const mount = (id, volume, other) => {
+    for (const place of Object.keys(shop.disk)) delete shop.disk[place]
+    shop.disk[volume] = [
+      `container ${id.repeat(64)}`,
+      `mounted ${volume}`,
+      ...shop.whole(volume, volume === OLD ? 1 : 2),
+    ]
+    if (other) shop.disk[other] = shop.whole(other, other === OLD ? 1 : 2).slice(1)
+  }
+  mount('a', OLD)
+  for (const _ of [1, 2]) await shop.start()
+  shop.pass(hours(1))
+  await shop.record()
+  assert.equal(await shop.fail(() => mount('b', NEW, OLD)), [OLD])
+  assert.equal(await shop.fail(() => mount('c', OLD, NEW)), [])
+})
+
+test('a small file that has outlasted a loss may go when the data returns', async () => {
+  const shop = await openShop()
+  const part = `entry 81a4 3 20 3 3 3 ${INDEX}/upload.part`
+  shop.disk[INDEX].push(part)
+  await shop.start()
+  const leave = (lines) => () => Object.assign(shop.disk, { [INDEX]: lines })
+  assert.equal(await shop.fail(leave([...shop.folder(INDEX, 1), part])), [INDEX])
+  assert.equal(await shop.fail(leave(shop.whole(INDEX))), [])
+})
+
+test('after two new beginnings in one outage, the first files are awaited', async () => {
+  const shop = await openShop()
+  const begin = () => {
+    const at = shop.pass(seconds(5)) / 1000
+    shop.disk[INDEX] = [...shop.whole(INDEX, at), `entry 41ed 1 4096 ${at} ${at} ${at} ${INDEX}`]
+    return true
+  }
+  assert.equal(await shop.fail(begin, false, () => begin() && shop.start()), [INDEX])
+  shop.disk[INDEX] = shop.whole(INDEX)
+  await shop.start()
+  assert.equal(shop.listLacking(), [])
+})
+
+test('a disk that has come late at the last start is missed after an outage', async () => {
+  const shop = await openShop()
+  shop.empty(INDEX)
+  await shop.start()
+  shop.disk[INDEX] = shop.whole(INDEX)
+  assert.equal(await shop.fail(() => shop.empty(INDEX)), [INDEX])
+})
+
+test('Dismiss of an old loss does not cover what the service has saved and lost since', async () => {
+  const shop = await openShop()
+  await shop.fail(() => shop.empty(INDEX))
+  await shop.turnOver(INDEX)
+  assert.equal(await shop.fail(() => shop.empty(INDEX), false, shop.dismiss), [INDEX])
+})
+
+test('"Check again" takes no work for a loss when a share answers again', async () => {
+  const shop = await openShop()
+  await shop.fail(() => Object.assign(shop, { deadShare: PHOTOS }))
+  shop.empty(INBOX)
+  shop.deadShare = undefined
+  await shop.proof.compareAgain(machine)
+  assert.equal(shop.listLacking(), [])
+})
+
 const toFile = (name, bytes, at, more = {}) => ({
   identity: `${name}.${at}`,
   bytes,
@@ -302,7 +369,7 @@ test('of two moved folders, the larger one neither hides the other nor ends the 
   const record = { now: 500, at: 500_000, loadedAt: 400_000, places: [PHOTOS], files }
   const fresh = { [`${db}/rows`]: toFile('rows', 450_000, 600) }
   const births = { [PHOTOS]: 1, [albums]: 600, [db]: 600 }
-  const present = { now: 700, files: fresh, folders: { [PHOTOS]: 600 }, births }
+  const present = { now: 700, places: [], files: fresh, folders: { [PHOTOS]: 600 }, births }
   const [missing] = followLosses(record, present, [], 700_000)
   assert.ok(missing.files[`${db}/rows`])
   const reported = { ...record, losses: [{ ...missing, isReported: true }] }
@@ -319,7 +386,13 @@ test('of two moved folders, the larger one neither hides the other nor ends the 
 
 test('the return of a moved folder leaves the loss of a database beside it', () => {
   const files = { '/srv/a/shop.db': toFile('db', 900, 1), '/srv/a/pages/1': toFile('1', 900, 1) }
-  const list = (some) => ({ now: 700, files: some, folders: { '/srv/a': 600 }, births: {} })
+  const list = (some) => ({
+    now: 700,
+    places: [],
+    files: some,
+    folders: { '/srv/a': 600 },
+    births: {},
+  })
   const record = { now: 500, at: 500_000, places: ['/srv/a'], files }
   const [missing] = followLosses(record, list({}), [], 700_000)
   const reported = { ...record, losses: [{ ...missing, isReported: true }] }
@@ -362,6 +435,7 @@ test('a last save is told from a new file within one second, unless its time is 
 test('an older folder that takes the place of the lost one does not bring its data back', () => {
   const list = (at, bornAt) => ({
     now: at + 100,
+    places: [],
     files: { '/srv/a/rows': toFile('rows', 900, at) },
     folders: {},
     births: { '/srv/a': bornAt },
