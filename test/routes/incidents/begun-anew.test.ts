@@ -13,21 +13,27 @@ import { stageSuite } from '../../support/stage.ts'
 const { test, open } = stageSuite('a service that has begun anew', { hasFiles: true })
 const PLACE = '/var/lib/homeassistant'
 
+const makeFolderIn = (world): void => {
+  const at = Math.floor(world.now() / 1000)
+  world.guest(303).data.dataListing = [
+    `now ${at + 1}`,
+    `place ${PLACE}`,
+    `entry 41ed 1 4096 ${at} ${at} ${at} ${PLACE}`,
+    `entry 81a4 2 900000 ${at} ${at} ${at} ${PLACE}/home.db`,
+  ]
+}
+
 const openRecorded = async (more = {}) => {
-  const home = await openAway((options) => open({ ...options, ...more }), 'off')
+  // The first record has the folder, so that no test has to wait an hour for the next.
+  const prepare = (world) => {
+    makeFolderIn(world)
+    more.prepare?.(world)
+  }
+  const home = await openAway((options) => open({ ...options, ...more, prepare }), 'off')
   const { stage, guest, unit, alerts, outages, until } = home
   stage.safety.settings.set({ level: 1 }, 'alice')
-  const makeFolder = (): void => {
-    const at = Math.floor(stage.world.now() / 1000)
-    guest.data.dataListing = [
-      `now ${at + 1}`,
-      `place ${PLACE}`,
-      `entry 41ed 1 4096 ${at} ${at} ${at} ${PLACE}`,
-      `entry 81a4 2 900000 ${at} ${at} ${at} ${PLACE}/home.db`,
-    ]
-  }
-  makeFolder()
-  await stage.pass(minutes(65))
+  const makeFolder = () => makeFolderIn(stage.world)
+  await stage.pass(minutes(6))
   const whole = [...guest.data.dataListing]
 
   const fail = async (): Promise<number> => {
@@ -317,11 +323,11 @@ test('nor is such data called back after a start by Jarvis', async () => {
   await resolvesNothing('cannot list its data')
 })
 
-test('data that the owner has removed before the outage does not hold it open', async () => {
+test('data that the owner has removed an hour before the outage does not hold it open', async () => {
   const { stage, until, makeFolder, fail, start, findDoubt, listResolved } = await openRecorded()
   makeFolder()
   start()
-  await stage.pass(minutes(30))
+  await stage.pass(minutes(70))
   await fail()
   start()
   await until(() => listResolved().length > 0)
