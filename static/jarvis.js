@@ -72,6 +72,12 @@
   element('feed').addEventListener('beat', refresh)
 
   element('ask')?.addEventListener('submit', () => element('main').setAttribute('data-asked', ''))
+  // On a phone, a long answer would push its own end and the field below the window.
+  const log = element('conversation-log')
+  if (log)
+    new ResizeObserver(() => {
+      if (log.offsetHeight > 0) element('ask')?.scrollIntoView({ block: 'nearest' })
+    }).observe(log)
 
   let lookedAt = 0
   document.addEventListener('visibilitychange', () => {
