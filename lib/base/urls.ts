@@ -141,6 +141,8 @@ export const paths = {
   maintenance: () => '/incidents/maintenance',
   limits: () => '/incidents/limits',
   revertChange: (id: Id) => `/incidents/${id}/revert`,
+  /** A browser opens the fold around the field that the fragment names. */
+  guestEditForm: (vmid: number | string) => `/guests/${part(String(vmid))}#edit-cores`,
   guestEdit: (vmid: number | string) => `/guests/${part(String(vmid))}/edit`,
   fileEditor: (ref: string, query?: Query) => asked(`${locateFiles(ref)}/edit`, query),
   guestFiles: locateFiles,

@@ -71,7 +71,7 @@ const listLinks = (app: BeforeChat, incident: Incident, { scope }: Requester): P
     if (isRunning && look !== 'log') add('Log', paths.guestLog(ref))
     if (isRunning && survey && scope === 'admin')
       add('Edit a file', linkEditor(ref, survey, outage))
-    if (!isRunning || look === 'space') add('Edit the guest', paths.guestEdit(ref))
+    if (!isRunning || look === 'space') add('Edit the guest', paths.guestEditForm(ref))
     add('Backups', paths.guestBackups(ref))
   }
   const hasShell = scope === 'admin' && app.terminals.targets().some(({ key }) => key === object)

@@ -27,6 +27,6 @@ export const refuseWrongDisk = (
     intent: 'other disk',
     text: `Nothing was changed. ${plainText(fullest.mount)} of ${plainText(guest.name)} is ${percent(fullest.share)} full, but this order enlarges only the first disk, which may not hold it. Edit the guest to choose the disk, or use the button of its incident.`,
     tainted: true,
-    page: { text: 'Edit the guest', href: paths.guestEdit(guestRef(guest)) },
+    page: { text: 'Edit the guest', href: paths.guestEditForm(guestRef(guest)) },
   }
 }
