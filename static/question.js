@@ -123,6 +123,23 @@ const findReason = (page) => {
 }
 
 /**
+ * The server knows only the names of fields, and the reader only their labels.
+ * @param {Document} page
+ * @param {HTMLFormElement | null | undefined} form
+ */
+const useLabels = (page, form) => {
+  const fields = /** @type {HTMLInputElement[]} */ ([...(form?.elements ?? [])])
+  for (const mention of page.querySelectorAll('[data-field]')) {
+    const field = fields.find(({ name }) => name === mention.textContent.split('.')[0])
+    // A label may surround its field and a hint, which are no part of its words.
+    const words = [...(field?.labels?.[0]?.childNodes ?? [])].find(
+      (one) => one instanceof Text && one.data.trim(),
+    )
+    mention.textContent = words?.textContent.trim() ?? field?.ariaLabel ?? mention.textContent
+  }
+}
+
+/**
  * Has follow.js show the result at once, on a still page too. A terminal or a console would not survive that.
  * @param {boolean} isSuccess After a failure, the input of the form stays for the next attempt.
  */
@@ -188,6 +205,7 @@ const showAnswer = async (control, request) => {
   try {
     const response = await request()
     const page = await parse(response)
+    useLabels(page, /** @type {HTMLButtonElement} */ (control).form)
     await styled
     /** @type {HTMLElement | null} */
     const card = page.querySelector('#progress, #approval, #review, #results')

@@ -43,7 +43,7 @@ export const failurePage = (
 ): { title: string; body: Html } => {
   const title = titles[p.kind] ?? 'Something went wrong'
   const details = Object.entries((!isToldByDetails(p) && p.details) || {}).filter(
-    ([name]) => name !== 'near' && name !== 'rule',
+    ([name]) => !['near', 'rule', 'field'].includes(name),
   )
   return {
     title,

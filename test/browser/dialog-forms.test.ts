@@ -6,7 +6,7 @@ import { pagesSuite } from './pages-suite.ts'
 
 const test = pagesSuite('forms with a dialog', { mayManage: true })
 
-test('a setting that is applied with Enter can be changed again', async (t) => {
+test('a setting that is applied with Enter can be changed again, and a wrong one has its label', async (t) => {
   const { access, tokens } = t.jarvis.lab
   access.grant({
     path: '/vms',
@@ -25,6 +25,9 @@ test('a setting that is applied with Enter can be changed again', async (t) => {
     await page.keyboard.press('Escape')
     await holds(page, `document.getElementById('edit-memory').defaultValue === '${memory}'`)
   }
+  await page.fill('#edit-size', 'much')
+  await page.keyboard.press('Enter')
+  assert.match(await page.innerText('.asked [role="alert"]'), 'The entry “New disk size” is not')
 })
 
 test('a question follows its tick at once', async (t) => {

@@ -23,7 +23,7 @@ export const toSentence = (text: string): string => withStop(capitalised(shown(t
 /** These details name no field. */
 const OF_THE_API = ['rule', 'action', 'site']
 
-/** `omitted` has the fields that show their own reason. */
+/** `omitted` has the fields that show their own reason. A dialog replaces each `data-field` with its label. */
 export const describeRefusal = (error: AppError, omitted: readonly string[] = []): Html | '' => {
   const { message, next, details = {} } = error
   if (!isToldByDetails(error))
@@ -32,7 +32,7 @@ export const describeRefusal = (error: AppError, omitted: readonly string[] = []
     ([name]) => ![...omitted, ...OF_THE_API].includes(name),
   )
   return rest.length > 0
-    ? html`${rest.map(([name, what]) => `The entry “${shown(name)}” is not valid. ${toSentence(what)}`).join(' ')}`
+    ? html`${rest.map(([name, what], at) => html`${at > 0 ? ' ' : ''}The entry “<span data-field>${shown(name)}</span>” is not valid. ${toSentence(what)}`)}`
     : ''
 }
 

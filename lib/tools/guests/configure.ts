@@ -1,7 +1,7 @@
 /** Edits cores, memory, start at boot and tags of a guest, and enlarges a disk. */
 
 import * as z from 'zod'
-import { bytes, count } from '../../base/format.ts'
+import { bytes, capitalised, count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { keysNotSet } from '../../cluster/changes/settings.ts'
@@ -150,6 +150,7 @@ export const guestConfigure = defineActionTool({
             },
           ]
         : []
+    const labelledSizes = sizes.map((size) => ({ ...size, key: capitalised(nameDisk(disk!)) }))
     const room =
       grow && disk && (await roomToGrow(context, target, disk, grow.toGiB * GiB - disk.size))
     const waits =
@@ -176,7 +177,10 @@ export const guestConfigure = defineActionTool({
         warnings: growsVm ? [PARTITIONS_STAY, ...(room?.warnings ?? [])] : room?.warnings,
         keepsData: true,
         isHarmless: !room?.warnings && !minimumFor({ ...edit, grow: undefined }, target, config),
-        listings: [differenceOf([...settings, ...sizes]), ...(growsVm ? [listRest(config)] : [])],
+        listings: [
+          differenceOf([...settings.map(toLabelled), ...labelledSizes]),
+          ...(growsVm ? [listRest(config)] : []),
+        ],
       },
       whyNot:
         whyUnchangeable(target) ??
@@ -196,6 +200,19 @@ export const guestConfigure = defineActionTool({
 })
 
 const SIZES = ['cores', 'memory']
+
+const FIELDS: Record<string, { label: string; show(value: string): string }> = {
+  cores: { label: 'Cores', show: (value) => value },
+  memory: { label: 'Memory', show: (value) => (/^\d+$/.test(value) ? `${value} MiB` : value) },
+  onboot: { label: 'Start at boot', show: (value) => (value === '1' ? 'yes' : 'no') },
+  tags: { label: 'Tags', show: (value) => value.replaceAll(';', ', ') },
+}
+
+/** The confirmation uses the words of the form. Its calls still have the keys of Proxmox. */
+const toLabelled = ({ key, before, after }: SettingChange): SettingChange => {
+  const { label, show } = FIELDS[key]!
+  return { key: label, before: before && show(before), after: after && show(after) }
+}
 
 const PARTITIONS_STAY =
   'The partitions and file systems in the VM stay as they are. Only Home Assistant OS enlarges its data partition by itself, at its next boot'

@@ -238,7 +238,10 @@ declared('a browser gets the error on a page, or in the form itself', async (t) 
   const headers = { cookie: await t.aliceIsIn() }
   const page = await t.ask('/form', { form: { name: 'too long' }, headers })
   assert.is(page.status, 422)
-  assert.match(await page.text(), 'The entry “name” is not valid. Expected at most 5 characters.')
+  assert.match(
+    await page.text(),
+    'The entry “<span data-field>name</span>” is not valid. Expected at most 5 characters.',
+  )
   const again = await t.ask('/in-place', { form: { name: 'too long' }, headers })
   assert.is(again.status, 422)
   assert.is(await again.text(), '<p>too long</p><p>name: expected at most 5 characters.</p>')

@@ -4,6 +4,7 @@ import * as assert from 'uvu/assert'
 import { callAsRoot } from '../../../lab/proxmox/as-root.ts'
 import { applyConfig, configOf } from '../../../lab/proxmox/endpoints/guests.ts'
 import { grantsOf } from '../../../lib/startup/setup/rights.ts'
+import type { Listing } from '../../../lib/tools/define-tool.ts'
 import { getAttribute } from '../../../routes/http/forms/tree.ts'
 import { allow, call, callAllowed } from '../../support/actions.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
@@ -59,6 +60,17 @@ changes('the form changes a container after one approval', async ({ jarvis }) =>
   const typed = { cores: '3', memory: '3G', disk: 'rootfs', size: '100', tags: 'infra, web' }
   const asked = await send(jarvis, 302, { ...form, ...typed })
   assert.not.equal(g.cores, 3)
+  const [{ lines }] = jarvis.safety.approvals.waiting()[0]!.plan.listings as [Listing]
+  assert.equal(
+    lines.filter((line) => line.startsWith('+')),
+    [
+      '+ Cores: 3',
+      '+ Memory: 3072 MiB',
+      '+ Start at boot: no',
+      '+ Tags: infra, web',
+      '+ Root disk: 100 GiB',
+    ],
+  )
   const { state, text } = await approve(jarvis, asked)
   assert.is(state, 'done', text)
   assert.equal(
