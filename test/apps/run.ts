@@ -35,6 +35,7 @@ const OPTIONS = {
   dry: { type: 'boolean', default: false },
   boot: { type: 'boolean', default: false },
   up: { type: 'boolean', default: false },
+  prepare: { type: 'boolean', default: false },
 } as const
 
 type Run = Result & { name: string }
@@ -92,7 +93,7 @@ const main = async (): Promise<void> => {
   installPackages(['test/apps/run.ts', ...(damage ? ['test/apps/damage/survey.ts'] : [])])
   const obstacle = noContainers()
   if (obstacle) throw new Error(obstacle)
-  const bundle = await bundleBed(!values.up && !values.dry && !values.boot)
+  const bundle = await bundleBed(!values.up && !values.dry && !values.boot && !values.prepare)
   const hosts = formatHosts(all)
   const prepare = (names: string[]) => prepareGuests(bundle, addNeeded(names, all), hosts)
   const start = async (names: string[], job: Job): Promise<OpenBed> => {
@@ -103,6 +104,10 @@ const main = async (): Promise<void> => {
     const bed = openBed(bundle, { job, hosts, guests }, listener)
     await bed.started
     return bed
+  }
+  if (values.prepare) {
+    for (const { guests } of written) await prepare(guests)
+    return
   }
   if (values.up) {
     const { right, why } = await (await start(words, { is: 'up' })).result
