@@ -1,4 +1,5 @@
 /** A viewer of a tmux session, with its own tmux client in a PTY. tmux redraws it by itself. */
+import { type Clock, seconds } from '../../base/clock.ts'
 import type { Ssh } from '../../cluster/ssh/ssh.ts'
 import { createFlow } from './flow-control.ts'
 import { dataFrame } from './protocol.ts'
@@ -6,7 +7,11 @@ import type { Terminal } from './store.ts'
 import * as tmux from './tmux.ts'
 import { createInput, type Size, type ViewerConnection, type Visit } from './viewer-types.ts'
 
+/** A client that has drawn nothing by then is shown anyway, so that its viewer can close it. */
+const ATTACHES_MS = seconds(10)
+
 type Options = {
+  clock: Pick<Clock, 'after'>
   ssh: Pick<Ssh, 'pty'>
   terminal: Terminal
   viewer: string
@@ -24,7 +29,16 @@ export const connectToTmux = async (options: Options): Promise<ViewerConnection>
   const command = tmux.attach(terminal.id, viewer, { watch, command: terminal.command })
   const pty = await ssh.pty(terminal.host, { ...size, command })
   // The session of this viewer exists once tmux draws, and a command of the tab bar would fail before that.
-  await Promise.race([new Promise((done) => pty.stream.once('readable', done)), pty.ended])
+  await new Promise<void>((resolve) => {
+    const done = (): void => {
+      cancel()
+      pty.stream.off('readable', done)
+      resolve()
+    }
+    const cancel = options.clock.after(ATTACHES_MS, done)
+    pty.stream.on('readable', done)
+    void pty.ended.then(done)
+  })
   const flow = createFlow({
     onFull: () => pty.stream.pause(),
     onDrained: () => pty.stream.resume(),

@@ -115,6 +115,7 @@ export const createViewers = (options: Options) => {
       }
       const onEnd = onTmuxEnd(row, () => connection, visit)
       const viewerConnection = await connectToTmux({
+        clock,
         ssh,
         terminal: row,
         viewer: viewerId,

@@ -101,6 +101,7 @@ const setUp = async ({ says, hosts = [{ name: 'nas' }], isSlow }: Host) => {
     scripts,
     ptys,
     frames,
+    clock,
     ends,
     look: (id: string) => terminals.attach(id, visit),
     fillDisk: () => {
@@ -140,6 +141,16 @@ faults('one is open only when tmux has attached, because the tabs need its sessi
   assert.not.match(t.frames.join(), '"open"')
   t.ptys[0]!.draw()
   await until(() => /"open".*prompt/s.test(t.frames.join()), 'it is open')
+  t.close()
+})
+faults('a client of tmux that never draws is closed when its viewer has left', async () => {
+  const t = await setUp({ says: () => 'made', isSlow: true })
+  const viewer = t.look(t.terminals.open('host/nas', alice).id)
+  await until(() => t.ptys.length === 1, 'tmux is started')
+  await new Promise((done) => setImmediate(done))
+  viewer.leave()
+  await t.clock.advance(10_000)
+  await until(() => t.ptys[0]!.closed, 'it is closed')
   t.close()
 })
 faults('one that is ended while it is being opened leaves no shell on the host', async () => {
