@@ -219,6 +219,29 @@ const measureDeparture = (
   return leftAt > now ? seconds(Math.max(0, present.now - leftAt)) : 0
 }
 
+/** The return of a reported loss also ends the later ones of what had begun in its place. */
+const listReturned = (
+  known: readonly LostPlace[],
+  recordedAt: number,
+  present: DataListing,
+): LostPlace[] => {
+  const back = known.filter((one) => hasReturned(one, recordedAt, present))
+  const hasFollowed = (
+    one: LostPlace,
+    { place, isReported, firstAt, replacedAt = Infinity }: LostPlace,
+  ): boolean =>
+    isReported === true &&
+    firstAt < one.firstAt &&
+    isBelow(one.place, place) &&
+    Object.values(one.files).every(({ bornAt }) => bornAt >= replacedAt)
+  return known.filter((one) => back.includes(one) || back.some((first) => hasFollowed(one, first)))
+}
+
+const listSubstitutes = (place: string, { places }: Recorded, present: DataListing): string[] =>
+  present.container && !present.mounted?.some((one) => isBelow(place, one))
+    ? present.places.filter((one) => !places.some((was) => isBelow(was, one) || isBelow(one, was)))
+    : []
+
 const listSpared = (lost: readonly string[], place: string, files: Files): string[] => {
   const paths = listLasting(files).filter((path) => isBelow(path, place))
   const rest = paths.filter((path) => !lost.includes(path))
@@ -251,8 +274,8 @@ export const followLosses = (
   at: number,
 ): LostPlace[] => {
   const known = record.losses ?? []
-  const returned = known.filter((one) => hasReturned(one, record.now, present))
-  const isYoung = (one: LostPlace): boolean => record.at - one.at < TAKES_ROOT_MS
+  const returned = listReturned(known, record.now, present)
+  const isYoung = (one: LostPlace): boolean => record.at - one.firstAt < TAKES_ROOT_MS
   // No record shows the service at work without this data, which may even have come late, so its absence is news again.
   const isNews = (one: LostPlace): boolean =>
     !one.isReported &&
@@ -272,14 +295,14 @@ export const followLosses = (
   const found = [...losses].map(([place, lost]): LostPlace => {
     const mayPass =
       hasOtherData && record.passing?.includes(place) && present.folders[place] !== undefined
+    const firstAt = at - (mayPass ? measureDeparture(lost, record, present) : 0)
     return {
       place,
-      at: at - (mayPass ? measureDeparture(lost, record, present) : 0),
+      at: firstAt,
+      firstAt,
       files: pickAwaited(spread(lost, place, record.files), record.files, present),
       spared: listSpared(lost, place, atStake),
-      substitutes: present.places.filter(
-        (one) => !record.places.some((was) => isBelow(was, one) || isBelow(one, was)),
-      ),
+      substitutes: listSubstitutes(place, record, present),
       ...dateReplacement(lost, place, record, present),
     }
   })

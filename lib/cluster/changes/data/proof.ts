@@ -237,7 +237,7 @@ export const createDataProof = ({
     accept: (key, service) =>
       update(key, service, (record) => {
         // A record from before the loss would lead to the same finding again.
-        const later = listReported(record).filter(({ at }) => record.at < at)
+        const later = listReported(record).filter(({ firstAt }) => record.at < firstAt)
         return dropBelow(
           { ...record, ...dropReported(record) },
           later.map(({ place }) => place),

@@ -63,11 +63,13 @@ export type DataListing = {
 export type LostPlace = {
   place: string
   at: number
+  /** The first `at`, which later starts without the data do not renew. */
+  firstAt: number
   /** Some of the lost files, by which their return is seen. */
   files: Record<string, DataFile>
   /** These files of the place were not lost, and losing them would count by itself. */
   spared: string[]
-  /** The service has begun to use these places with the loss, such as a new volume. */
+  /** A container has got these places, such as a new volume, when it has left this one. */
   substitutes?: string[] | undefined
   /** It was found at the end of an outage, and so is a problem. */
   isReported?: true | undefined

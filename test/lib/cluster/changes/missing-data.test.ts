@@ -84,6 +84,11 @@ const openShop = async () => {
   const empty = (place) => {
     disk[place] = folder(place)
   }
+  const makeAnew = (place) => {
+    const at = pass(seconds(5)) / 1000
+    disk[place] = [...whole(place, at), `entry 41ed 1 4096 ${at} ${at} ${at} ${place}`]
+    return disk[place]
+  }
   /** The file of the folder gives way to another while the service works. */
   const turnOver = async (place) => {
     const at = pass(hours(1)) / 1000
@@ -100,6 +105,7 @@ const openShop = async () => {
     disk,
     folder,
     whole,
+    makeAnew,
     readFiles: () => records[service.name][0].files,
     ...steps,
   })
@@ -202,10 +208,7 @@ test('a share that stays dead is dismissed only once', async () => {
 
 test('a folder that was restored from a backup is missed again at the next loss', async () => {
   const shop = await openShop()
-  const makeAnew = () => {
-    const at = shop.pass(seconds(5)) / 1000
-    shop.disk[INBOX] = [...shop.whole(INBOX, at), `entry 41ed 1 4096 ${at} ${at} ${at} ${INBOX}`]
-  }
+  const makeAnew = () => shop.makeAnew(INBOX)
   await shop.fail(makeAnew)
   makeAnew()
   await shop.start()
@@ -316,11 +319,7 @@ test('a small file that has outlasted a loss may go when the data returns', asyn
 
 test('after two new beginnings in one outage, the first files are awaited', async () => {
   const shop = await openShop()
-  const begin = () => {
-    const at = shop.pass(seconds(5)) / 1000
-    shop.disk[INDEX] = [...shop.whole(INDEX, at), `entry 41ed 1 4096 ${at} ${at} ${at} ${INDEX}`]
-    return true
-  }
+  const begin = () => shop.makeAnew(INDEX)
   assert.equal(await shop.fail(begin, false, () => begin() && shop.start()), [INDEX])
   shop.disk[INDEX] = shop.whole(INDEX)
   await shop.start()
@@ -349,6 +348,48 @@ test('"Check again" takes no work for a loss when a share answers again', async 
   shop.deadShare = undefined
   await shop.proof.compareAgain(machine)
   assert.equal(shop.listLacking(), [])
+})
+
+test('a dismissed folder is missed again before the next record', async () => {
+  const shop = await openShop()
+  await shop.fail(
+    () => shop.makeAnew(INDEX),
+    false,
+    () => shop.pass(seconds(5)),
+  )
+  shop.dismiss()
+  assert.equal(await shop.fail(() => shop.empty(INDEX)), [INDEX])
+})
+
+test('the first files end a loss, also if the folder has begun anew once more', async () => {
+  const shop = await openShop()
+  await shop.fail(() => shop.makeAnew(INDEX))
+  shop.pass(hours(1))
+  await shop.record()
+  await shop.fail(() => shop.makeAnew(INDEX))
+  assert.equal(await shop.fail(() => Object.assign(shop.disk, { [INDEX]: shop.whole(INDEX) })), [])
+})
+
+test('restarts do not keep a folder that was cleared long ago in question', async () => {
+  const shop = await openShop()
+  shop.empty(INDEX)
+  for (const _ of [1, 2, 3]) {
+    await shop.start()
+    shop.pass(hours(24))
+  }
+  assert.equal(await shop.fail(), [])
+})
+
+test('a folder that was added with a loss is no substitute, unless a volume was left', async () => {
+  const shop = await openShop()
+  const ADDED = '/srv/added'
+  await shop.fail(() =>
+    Object.assign(shop.disk, { [ADDED]: shop.whole(ADDED), [INDEX]: shop.folder(INDEX) }),
+  )
+  const told = await shop.fail(() =>
+    Object.assign(shop.disk, { [ADDED]: shop.folder(ADDED), [INDEX]: shop.whole(INDEX) }),
+  )
+  assert.equal(told, [ADDED])
 })
 
 const toFile = (name, bytes, at, more = {}) => ({
