@@ -20,7 +20,8 @@ import {
   type MachineAccess,
   readContents,
 } from './listing.ts'
-import { followLosses, keepVanished, listAbandoned, listMadeAgain, listPassing } from './missing.ts'
+import { followLosses } from './losses.ts'
+import { keepVanished, listAbandoned, listMadeAgain, listPassing } from './missing.ts'
 import { dropReported, hasReport, isAcceptedSince, reportSince } from './reports.ts'
 import { readServer } from './tables/reading.ts'
 import type { ServerRecord } from './tables/types.ts'

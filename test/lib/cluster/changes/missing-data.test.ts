@@ -2,7 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { hours, minutes, seconds } from '../../../../lib/base/clock.ts'
-import { followLosses } from '../../../../lib/cluster/changes/data/missing.ts'
+import { followLosses } from '../../../../lib/cluster/changes/data/losses.ts'
 import { pickMoves } from '../../../../lib/cluster/changes/data/moves.ts'
 import { createDataProof } from '../../../../lib/cluster/changes/data/proof.ts'
 import { recordData } from '../../../../lib/cluster/changes/data/recorder.ts'
