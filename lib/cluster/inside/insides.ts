@@ -257,7 +257,12 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
   }
   const look = async (key: string): Promise<void> => {
     const guest = findMachine(snapshot(), key)
-    if (closing.signal.aborted || !canBeAsked(guest)) return
+    if (closing.signal.aborted) return
+    if (!canBeAsked(guest)) {
+      // The lock of a snapshot shows until the next poll, which then makes up for this look.
+      delete entries.get(key)?.tried
+      return
+    }
     await (running.get(key)?.done ?? start(guest))
     if (!closing.signal.aborted) options.onRead()
   }

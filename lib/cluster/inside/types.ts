@@ -318,7 +318,7 @@ export type Insides = {
   usageOf(key: string, services: readonly ServiceOwner[]): UsageSample[]
   /** Whether a look has succeeded since the guest started. */
   hasAnswered(key: string): boolean
-  /** Looks now, then has the problems judged again. Concurrent callers share one look. Never rejects. */
+  /** Looks now, then has the problems judged again. Concurrent callers share one look. That of a locked guest follows later. Never rejects. */
   look(key: string): Promise<void>
   /** The listener gets each look after its survey. */
   onLook(listener: (key: string, inside: Inside) => void): void

@@ -169,6 +169,15 @@ looks('locked and stopped guests, and VMs without an agent, are not asked', asyn
   assert.equal([await after(0), await after(4), await after(2)], [[100], [], [100]])
 })
 
+looks('a look that a lock has prevented is taken as soon as the lock is gone', async () => {
+  const { guests, insides, after } = open([{}])
+  await after(0)
+  guests[0].lock = 'snapshot'
+  await insides.look('guest/100')
+  guests[0].lock = undefined
+  assert.equal([await after(0), await after(0)], [[100], []])
+})
+
 looks('a VM that refuses commands still shows its file systems, and is asked again', async () => {
   const { insides, after } = open([{ kind: 'qemu' }], true)
   for (const passed of [0, 6, 6]) assert.is((await after(passed)).length, 3)
