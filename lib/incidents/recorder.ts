@@ -16,12 +16,12 @@ import {
   isClosed,
   type LoggedAction,
 } from '../base/sentences/facts.ts'
-import { isServiceOutage } from '../base/sentences/problem.ts'
+import { isServiceOutage, sentenceOf } from '../base/sentences/problem.ts'
 import { isAccepted } from './acknowledged.ts'
 import { isReported } from './diagnosis/record.ts'
 import { findFault, isOfOtherService, isOnItsWay } from './diagnosis/same-fault.ts'
 import { causeOfEnd, mayHaveHelped, VERIFY_MS } from './ending.ts'
-import { downToo, type Problem, sentenceOf } from './problems/problems.ts'
+import { downToo, type Problem } from './problems/problems.ts'
 import { hasLasted, kindInfo } from './problems/registry.ts'
 import { byUrgency } from './problems/urgency.ts'
 import { canEnd } from './related-actions.ts'

@@ -2,7 +2,9 @@
 import * as assert from 'uvu/assert'
 import { minutes, seconds } from '../../lib/base/clock.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { readPast } from '../../routes/applications/history.ts'
 import { ownOrderOf } from '../../routes/chat/own-orders.ts'
+import { listEntries } from '../../views/applications/history.ts'
 import { actionWords } from '../../views/components/action-labels.ts'
 import { person } from '../support/actions.ts'
 import { CONFIG, openAway } from '../support/away-stage.ts'
@@ -146,8 +148,8 @@ for (const pause of [0, minutes(5)])
     assert.match(await alice.read(paths.app(app)), `href="${paths.incident(incident)}"`)
   })
 
-test('a relapse keeps the Undo of the first repair', async () => {
-  const { stage, alice, revert, makeTypo, outages, until, isIdle } = await openHome()
+test('a relapse keeps the Undo of the first repair, and has its own time', async () => {
+  const { stage, alice, app, revert, makeTypo, outages, until, isIdle } = await openHome()
   await makeTypo()
   const { incident } = outages()[0]
   const { job } = await revert()
@@ -155,6 +157,18 @@ test('a relapse keeps the Undo of the first repair', async () => {
   await makeTypo()
   assert.match(await alice.read(paths.incident(incident)), paths.jobAction(job, 'undo'))
   assert.is(outages()[0].incident, incident)
+
+  await revert()
+  await until(() => isIdle() && stage.incidents.find(incident).endedAt)
+  const rows = listEntries(
+    readPast(
+      stage,
+      stage.applications.list().find(({ id }) => id === app),
+    ),
+  )
+  const { at } = rows.find(({ href }) => href === paths.incident(incident))
+  assert.ok(at > stage.jobs.find(job).endedAt)
+  assert.is(rows.filter(({ href }) => href === paths.check('home')).length, 1)
 })
 
 test('a stop names its application, and a mute and a test alert leave their rows', async () => {

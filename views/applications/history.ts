@@ -37,7 +37,8 @@ const describeIncident = (incident: Incident): HistoryEntry => {
   const how = incident.end ? describeRecovery(incident, incident.end).how : ''
   const headline = withStop(headlineOf(incident))
   return {
-    at: incident.openedAt,
+    // An incident that has come back holds the facts of its last outage.
+    at: incident.seenSince,
     text: shown(incident.end?.isBack && how ? how : `${headline} ${how}`),
     href: paths.incident(incident.id),
   }

@@ -1,7 +1,9 @@
 /** One row for each job, incident or action, with its result first and its events as steps. */
 
 import type { Severity } from '../../lib/base/events/types.ts'
+import { groupBy } from '../../lib/base/group-by.ts'
 import { incidentSentence } from '../../lib/base/sentences/incidents.ts'
+import { isServiceOutage, sentenceOf } from '../../lib/base/sentences/problem.ts'
 import {
   describeRecord,
   recordOfAction,
@@ -9,6 +11,7 @@ import {
   type WorkRecord,
 } from '../../lib/base/sentences/record.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { Incident } from '../../lib/incidents/store.ts'
 import type { Episode } from '../../lib/tools/episodes.ts'
 import { shown } from '../components/safe-text.ts'
 import { wordsOf } from './event-sentences.ts'
@@ -34,16 +37,40 @@ export const severityOf = ({ outcome }: WorkRecord): Severity => {
 export const recordIn = ({ job, action }: Partial<Episode> = {}): WorkRecord | undefined =>
   action ? recordOfAction(action, job) : job && recordOfJob(job)
 
-const headlineOf = ({ episode, kind, payload, severity }: EventLine): Headline => {
+const asRecorded = ({ kind, payload, severity, at }: EventLine): Headline => ({
+  text: wordsOf(kind, payload),
+  severity,
+  at,
+})
+
+/** An incident holds only its present facts. Returns the event that speaks for its row if those came later. */
+const findEarlierAccount = (
+  incident: Incident,
+  events: readonly EventLine[],
+): EventLine | undefined => {
+  const { id, times, seenSince, end } = incident
+  if (times > 1 && events[0]!.at < seenSince) return events[0]
+  // What a diagnosis adds was true from the beginning.
+  if (end || isServiceOutage(incident)) return undefined
+  const opened = events.find(
+    ({ kind, payload }) => kind === 'incident.opened' && payload.incident === id,
+  )
+  return opened?.payload.text === sentenceOf(incident) ? undefined : opened
+}
+
+const headlineOf = (events: readonly EventLine[]): Headline => {
+  const { episode } = events[0]!
   const { incident, job, action } = episode ?? {}
   if (incident) {
-    const { id, end, openedAt } = incident
+    const { id, end, seenSince } = incident
     const [text, href] = [shown(incidentSentence(incident)), paths.incident(id)]
-    if (end?.isOneOff) return { text, href, severity: incident.severity, at: openedAt }
+    const earlier = findEarlierAccount(incident, events)
+    if (earlier) return { ...asRecorded(earlier), href }
+    if (end?.isOneOff) return { text, href, severity: incident.severity, at: seenSince }
     return { text, href, severity: end ? 'good' : incident.severity }
   }
   const record = recordIn(episode)
-  if (!record) return { text: wordsOf(kind, payload), severity }
+  if (!record) return asRecorded(events[0]!)
   return {
     text: shown(describeRecord(record)),
     severity: severityOf(record),
@@ -63,14 +90,10 @@ const isQuestion = ({ key, events }: HistoryRow): boolean =>
 
 /** `events`: the newest first, and so are the rows. */
 export const historyOf = (events: readonly EventLine[]): HistoryRow[] => {
-  const rows = new Map<string, HistoryRow>()
-  for (const event of events.filter(isNews)) {
-    const key = event.episode?.key ?? `${event.id}`
-    if (!rows.has(key)) {
-      const headline = headlineOf(event)
-      rows.set(key, { key, kind: event.kind, events: [], ...headline, at: headline.at ?? event.at })
-    }
-    rows.get(key)!.events.push(event)
-  }
-  return [...rows.values()].filter((row) => !isQuestion(row)).sort((a, b) => b.at - a.at)
+  const groups = groupBy(events.filter(isNews), ({ episode, id }) => episode?.key ?? `${id}`)
+  const rows = [...groups].map(([key, steps]): HistoryRow => {
+    const [{ kind, at }, headline] = [steps[0]!, headlineOf(steps)]
+    return { key, kind, events: steps, ...headline, at: headline.at ?? at }
+  })
+  return rows.filter((row) => !isQuestion(row)).sort((a, b) => b.at - a.at)
 }

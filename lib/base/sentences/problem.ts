@@ -113,6 +113,10 @@ export const describeProblem = (told: Told): ProblemAccount => ({
   ],
 })
 
+/** The problem as a sentence: `303 homeassistant crashed.` */
+export const sentenceOf = ({ name, says }: Pick<Told, 'name' | 'says'>): string =>
+  `${name} ${says}.`
+
 export const headlineOf = (told: Told): string => describeProblem(told).headline
 
 /** The headline with its cause, for a place that has room for one line. */

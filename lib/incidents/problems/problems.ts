@@ -256,10 +256,6 @@ const withNamesake = (problem: Problem, { snapshot }: Scene): Problem => {
   }
 }
 
-/** The problem as a sentence: `303 homeassistant crashed.` */
-export const sentenceOf = ({ name, says }: Pick<Problem, 'name' | 'says'>): string =>
-  `${name} ${says}.`
-
 /** `vault is down too` */
 export const downToo = (victims: readonly string[]): string =>
   `${list(victims)} ${victims.length > 1 ? 'are' : 'is'} down too`

@@ -3,7 +3,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Ailment, ailments, setAilment } from '../../../lab/world/ailments.ts'
-import { sentenceOf } from '../../../lib/incidents/problems/problems.ts'
+import { sentenceOf } from '../../../lib/base/sentences/problem.ts'
 import { problemsIn } from '../../support/incidents.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
 import { openLab } from '../../support/test-lab.ts'

@@ -64,10 +64,27 @@ test('the action of a person keeps its row unless it has ended the incident', ()
   }
   const events = eventsOf(
     { tool: 'node_reboot' },
-    ['incident.opened', 'warn', { incident: 5 }],
+    ['incident.opened', 'warn', { incident: 5, text: 'pve is hot.' }],
     incident,
   )
   assert.equal(textsOf(events), ['pve is hot.', 'alice restarted pve.'])
+})
+
+const STORAGE = { id: 5, kind: 'storage.full', object: 'storage/nas', name: 'nas', seenSince: 0 }
+const rowOf = (incident, text = 'nas is 88 % full.') =>
+  historyOf(
+    eventsOf({ tool: 'node_reboot' }, ['incident.opened', 'warn', { incident: 5, text }], incident),
+  ).find(({ key }) => key === 'incident/5')
+
+test('the events of an earlier outage do not get the facts of its relapse', () => {
+  const end = { cause: { is: 'itself' }, isBack: true }
+  const { at, text } = rowOf({ ...STORAGE, says: 'is away', times: 2, seenSince: 5000, end })
+  assert.equal([at, text], [1000, 'nas is 88 % full.'])
+})
+
+test('an open incident has the figure of the time beside it', () => {
+  const { at, text, severity } = rowOf({ ...STORAGE, says: 'is 97 % full', severity: 'crit' })
+  assert.equal([at, text, severity], [1000, 'nas is 88 % full.', 'warn'])
 })
 
 test.run()
