@@ -49,6 +49,8 @@ export type Left = {
   isAsBefore?: boolean | undefined
   /** It has made its change, and then taken it back. */
   isRolledBack?: boolean | undefined
+  /** It has made all of its change, and was ended before anything spoke against that. */
+  isInPlace?: boolean | undefined
   /** Data may be gone, which a later job of the same kind does not make good. */
   mayLackData?: boolean | undefined
   followUp?: FollowUp | undefined

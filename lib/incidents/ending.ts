@@ -15,8 +15,8 @@ import { identityOf, type SiteWatch, type WatchedSite } from './site-watch.ts'
 import type { Incident, IncidentLogEntry } from './store.ts'
 
 /** A poll may see the effect of an action before that has ended. */
-export const mayHaveHelped = ({ outcome, isInDoubt }: LoggedAction): boolean =>
-  !isInDoubt && ['running', 'begun', 'done', 'warnings'].includes(outcome)
+export const mayHaveHelped = ({ outcome, isInDoubt, isInPlace }: LoggedAction): boolean =>
+  !isInDoubt && (isInPlace || ['running', 'begun', 'done', 'warnings'].includes(outcome))
 
 /** They change nothing that a problem could depend on. */
 const ONLY_LOOK = ['backup_find_working', 'guest_update_rehearse']
@@ -30,16 +30,17 @@ export const causeOfEnd = (
   entries: readonly IncidentLogEntry[],
   now: number,
 ): EndCause => {
-  // A repair leaves a note only if the problem has outlasted it.
-  const afterNote = entries.slice(
-    entries.findLastIndex(({ who, what }) => who === 'Jarvis' && what === 'note') + 1,
-  )
+  // A repair leaves a note only if the problem has outlasted it, or if it was cancelled before it could tell.
+  const isVerdict = ({ who, what }: IncidentLogEntry, at: number): boolean =>
+    who === 'Jarvis' && what === 'note' && !entries[at - 1]?.action?.isInPlace
+  const afterNote = entries.slice(entries.findLastIndex(isVerdict) + 1)
   const helpful = joinActions(afterNote)
     .flatMap(({ who = '', action }) => (action ? { who, ...action } : []))
     .filter(({ tool = '' }) => !ONLY_LOOK.includes(tool))
     .filter((one) => mayHaveHelped(one) && (one.isRemedy ?? one.who === 'Jarvis'))
   const last = helpful.at(-1)
-  if (!last || (last.who === 'Jarvis' && stage === 'escalated')) return { is: 'itself' }
+  if (!last || (last.who === 'Jarvis' && stage === 'escalated' && !last.isInPlace))
+    return { is: 'itself' }
 
   const endedAt = afterNote.findLast(({ action }) => action && action.id === last.id)!.at
   const hasEnded = last.outcome !== 'running' && last.outcome !== 'begun'

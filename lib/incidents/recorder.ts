@@ -371,9 +371,15 @@ export const createRecorder = (options: Options): Recorder => {
         reload(id)
       }
     },
-    followJob({ id: job, result, isPlain }, outcome) {
+    followJob({ id: job, result, isPlain, isInPlace }, outcome) {
       for (const [id, { who, action }] of store.entriesOfJob(job))
-        if (action) logAction(id, who, { ...action, outcome, result: isPlain ? undefined : result })
+        if (action)
+          logAction(id, who, {
+            ...action,
+            outcome,
+            isInPlace,
+            result: isPlain ? undefined : result,
+          })
     },
     credit,
     reload,

@@ -89,7 +89,8 @@ export const createEndings = (
     const state = job.state as JobEnd['state']
     const words = { title, text, result: jobSentence(job), isPlain: hasPlainResult(job) }
     const hasWorkEnded = job.workEnd && true
-    bus.emit(event, { id, kind, target, state, hasWorkEnded, ...words, ...byOf(job.by) })
+    const kept = state === 'cancelled' && job.left?.isInPlace ? { isInPlace: true } : {}
+    bus.emit(event, { id, kind, target, state, hasWorkEnded, ...kept, ...words, ...byOf(job.by) })
     changed(id)
     try {
       itsKind?.onEnd?.(job, code)

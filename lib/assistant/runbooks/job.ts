@@ -180,7 +180,8 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<Input> => 
   return defineJob<Input>({
     kind: RUNBOOK_JOB,
     target: ({ object, problem, isBeside }) => (isBeside ? problem : object),
-    title: ({ title, text }) => `${title} (${text.replace(/\.$/, '')})`,
+    // A title outlasts the problem, so it does not state it.
+    title: ({ title, subject }) => (subject ? `${title} (${subject})` : title),
     steps: (input) => [
       ...input.steps.map(toolStep),
       ...(input.overWithinMs === undefined ? [] : [proof]),

@@ -389,6 +389,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
         problem: problem.id,
         object: problem.object,
         isBeside: startsJob || isShared || undefined,
+        subject: problem.name,
         text: sentenceOf(problem),
         steps,
         overWithinMs: runbook.overWithinMs,

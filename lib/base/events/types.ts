@@ -106,6 +106,8 @@ export type Events = { [Kind in keyof SiteEvents]: SiteEvents[Kind] & { site?: S
     result?: string | undefined
     /** That result only repeats the title and the state. */
     isPlain?: boolean | undefined
+    /** It was cancelled after it had made its change, which stays. */
+    isInPlace?: boolean | undefined
     /** `job.work-ended` has told the result of its action. */
     hasWorkEnded?: boolean | undefined
   }

@@ -47,6 +47,8 @@ export type LoggedAction = {
   isRemedy?: boolean | undefined
   /** Its effect was not seen. */
   isInDoubt?: boolean | undefined
+  /** Its job was cancelled after it had made its change, which stays. */
+  isInPlace?: boolean | undefined
   /** What its job has achieved, in sentences. */
   result?: string | undefined
 }

@@ -41,6 +41,8 @@ export type RunbookInput = Pick<Tries, 'flaw' | 'faultyVersion'> & {
   object: string
   /** The job runs beside another on the same object: one that it starts, or that waits for an approval. */
   isBeside?: boolean | undefined
+  /** The name of what has the problem; unset in jobs of former versions. */
+  subject?: string | undefined
   /** The problem as a sentence. */
   text: string
   steps: ToolStep[]

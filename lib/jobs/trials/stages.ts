@@ -307,8 +307,11 @@ export const describeLeft = (saved: Saved, input: TrialInput): Left | undefined 
   const state = isWhole ? 'is still in place' : 'may be partly in place'
   const text = `What Jarvis has changed ${describePlace(input.guest)} ${state}.`
   const kept = describeKept(saved, input)
-  if (!recallDoubtfulData(saved)) return { text: joinSentences([text, kept]) }
-  return { text: joinSentences([text, kept, LOOK_FOR_DATA]), mayLackData: true }
+  if (recallDoubtfulData(saved))
+    return { text: joinSentences([text, kept, LOOK_FOR_DATA]), mayLackData: true }
+  const { verdict, fault } = readProgress(saved)
+  const isInPlace = isWhole && !fault && (!verdict || verdict.is === 'works')
+  return { text: joinSentences([text, kept]), ...(isInPlace && { isInPlace }) }
 }
 
 export const STAGES: Record<string, Work> = {

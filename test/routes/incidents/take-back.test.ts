@@ -4,6 +4,7 @@ import * as assert from 'uvu/assert'
 import { FILE_PASSWORD, locateState, SOUND_STATE, writeFile } from '../../../lab/world/files.ts'
 import { logUpgrade } from '../../../lab/world/packages.ts'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
+import { incidentSentence } from '../../../lib/base/sentences/incidents.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import { person } from '../../support/actions.ts'
 import { openChecked } from '../../support/checked-stage.ts'
@@ -360,5 +361,23 @@ for (const how of ['STOP', 'Cancel'])
     await stage.pass(minutes(1))
     assert.equal([findTrial().state, step().button.runbook], ['cancelled', 'take-back-change'])
   })
+
+test('a revert that STOP ends after its change has still ended the outage', async () => {
+  const { stage, alice, outages, until, press } = await openHome()
+  await stage.pass(minutes(2))
+  stage.scenarios.on('updated-by-hand', '303')
+  const card = await press()
+  const [{ incident }] = outages()
+  await approveIn(stage, alice, card)
+  await until(() => outages().length === 0)
+  await alice.post(paths.stop())
+  await until(() => stage.incidents.find(incident).endedAt)
+  const cancelled = stage.incidents.problems().find(({ kind }) => kind === 'job.failed')
+  assert.is(`${cancelled.name} ${cancelled.says}`, 'Revert a change (home) was cancelled')
+  assert.match(
+    incidentSentence(stage.incidents.find(incident)),
+    /^home is back\. It failed after .* went from .*, and alice reverted a change/,
+  )
+})
 
 test.run()
