@@ -4,7 +4,7 @@ import * as z from 'zod'
 import { days } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { keyOf } from '../../lib/base/keys.ts'
-import { guestRef } from '../../lib/base/sites.ts'
+import { guestRef, siteOfKey } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { areBackupsListed } from '../../lib/cluster/backups/condition.ts'
 import { listLeftOut } from '../../lib/cluster/backups/restorable.ts'
@@ -244,6 +244,9 @@ export const buildGuestBackups = async (
     restorable: state && createJudge(app)(state),
     tests: app.records.tests.of(id, vmid),
     jobs: jobs.filter((job) => guest && canTake(job, guest)),
+    jobsIncident: app.incidents
+      .active()
+      .find(({ kind, object }) => kind === 'backup.job-broken' && siteOfKey(object) === id)?.id,
     storages: diskStoragesIn(site),
     mayAct: covers(scope, 'operate'),
     checks: checkNames(app, site, guest ? [vmid] : []),

@@ -58,6 +58,8 @@ export type GuestBackupsPage = Scheduled & {
   tests: readonly RestoreTest[]
   /** Those that could take it. */
   jobs: readonly BackupJob[]
+  /** The incident of a line of jobs.cfg that Proxmox cannot read. */
+  jobsIncident?: number | undefined
   /** For disks. */
   storages: readonly string[]
   checks: readonly string[]
@@ -177,7 +179,9 @@ const pruneForm = ({ ref }: GuestBackupsPage, found: readonly ListedBackup[]): H
 <div class="steps">${button({ text: 'Preview…' })}</div><p class="note">Without a number, the retention of the storage counts. The last good backup always stays.</p></form>`
 }
 
-const jobForm = ({ ref, jobs }: GuestBackupsPage): Html => {
+const jobForm = ({ ref, jobs, jobsIncident }: GuestBackupsPage): Html => {
+  if (jobsIncident)
+    return html`<p class="note">Proxmox cannot read all of its backup jobs. <a href="${paths.incident(jobsIncident)}">Correct jobs.cfg</a> first, because a change of any job would delete what it cannot read.</p>`
   if (jobs.length === 0)
     return html`<p class="note">No backup job can take it. Create one in Proxmox under Datacenter, Backup.</p>`
   const choices = jobs.map(({ id, schedule, storage = 'local' }) => ({

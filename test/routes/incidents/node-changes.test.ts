@@ -140,7 +140,9 @@ test('no revert removes an essential file, writes a locked container or installs
 })
 
 test('a job that Proxmox cannot read is told with its error, and the main button reverts that line', async () => {
-  const { stage, write, read, look, sent, until, approve, awaitJob } = await openNode(['jobErrors'])
+  const { stage, alice, write, read, look, sent, until, approve, awaitJob } = await openNode([
+    'jobErrors',
+  ])
   const listBroken = () =>
     stage.incidents.problems().filter((one) => one.kind === 'backup.job-broken')
   const [path, job] = ['/etc/pve/jobs.cfg', 'vzdump: nightly\n\tschedule 02:00\n\tall 1\n']
@@ -153,6 +155,13 @@ test('a job that Proxmox cannot read is told with its error, and the main button
   assert.match(findAlert().subject, 'skips a backup job, because line 2')
   assert.match(findAlert().text, "unable to parse value of 'schedule'")
   assert.match(listBroken()[0].step.button.text, 'Revert the edit of jobs.cfg')
+  const [{ vmid }] = stage.cluster.snapshot().backups.filter(({ uncovered }) => uncovered)
+  const page = await alice.read(paths.guestBackups(`${vmid}`))
+  assert.match(page, `href="${paths.incident(listBroken()[0].incident)}">Correct`)
+  assert.not.match(page, /Create one|Add to this job/)
+  const advice = stage.incidents.problems().filter(({ kind }) => kind === 'guest.no-backup')
+  assert.ok(advice.length > 0)
+  for (const { nextStep } of advice) assert.match(nextStep, /^Correct .*jobs\.cfg first/)
   stage.runbooks.start(listBroken()[0].incident, person)
   await approve()
   assert.is((await awaitJob()).state, 'done')

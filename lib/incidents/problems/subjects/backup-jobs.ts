@@ -32,7 +32,15 @@ const needsBackups = ({ snapshot, isCopy }: Scene, { vmid }: BackupState): boole
   return guest !== undefined && !guest.template && !guest.tags.includes('jarvis') && !isCopy?.(vmid)
 }
 
-export const adviseJob = (job: BackupState['job']): { cause: string; nextStep: string } => {
+export const adviseJob = (
+  job: BackupState['job'],
+  scene: Scene,
+): { cause: string; nextStep: string } => {
+  if (rejectedOnNodes.find(scene).length > 0)
+    return {
+      cause: 'no-job',
+      nextStep: `Correct ${JOBS_FILE} first, because a change of any backup job would delete what Proxmox cannot read.`,
+    }
   if (job?.candidates === 0)
     return {
       cause: 'no-job',

@@ -69,7 +69,7 @@ const missing: ProblemRule = {
             ? [{ label: 'Backups of another guest with its number', value: String(foreign) }]
             : []),
         ],
-        ...(uncovered ? adviseJob(job) : { nextStep: 'Back it up now.' }),
+        ...(uncovered ? adviseJob(job, scene) : { nextStep: 'Back it up now.' }),
       }
     }),
   // A restore has the lock of a creation, and says nothing about backup jobs.
