@@ -84,7 +84,7 @@ export type Incidents = OwnerAnswers & {
   problemsIn(site: SiteId): readonly PresentProblem[]
   /** The same for one object, such as `guest/303`. Cheap enough to call for each problem. */
   problemsOf(object: string): readonly PresentProblem[]
-  /** Incidents whose problem is there, the most urgent first. */
+  /** Incidents whose problem is there, the most urgent first. One that is left alone has no next step. */
   active(): Incident[]
   /** Incidents whose problem is gone; they end if it stays away. */
   clearing(): Incident[]
@@ -522,7 +522,12 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
         presentProblems(watches.find(({ id }) => id === site)?.tracked ?? new Map(), isProtected),
       ).map(asItsSiteSees),
     problemsOf: (object) => shown(present().byObject.get(object)),
-    active: () => present().all.flatMap(({ problem }) => active().get(problem.id) ?? []),
+    active: () =>
+      present().all.flatMap(({ problem }) => {
+        const incident = active().get(problem.id)
+        if (!incident || !isOnHold(problem)) return incident ?? []
+        return { ...incident, nextStep: undefined, isLeftAlone: true }
+      }),
     clearing: () =>
       [...active().values()].filter(
         ({ problem, object }) => watchOf(object)?.tracked.get(problem)?.phase === 'clearing',

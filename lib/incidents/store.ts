@@ -34,6 +34,8 @@ export type Incident = {
   /** Of the incident of a service, as it was at the last change of its reason, its words or its next step. */
   outage?: Outage | undefined
   nextStep?: string | undefined
+  /** A mute covers it. Only `Incidents.active` tells that. */
+  isLeftAlone?: boolean | undefined
   /** That of its rule, without what repairs have added. */
   advice?: string | undefined
   state: IncidentState

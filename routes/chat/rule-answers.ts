@@ -74,7 +74,7 @@ export const createRules = (app: RulesContext): Rules => {
     listLeftAlone: () =>
       app.incidents
         .active()
-        .filter((one) => isOutage(one) && app.incidents.isOnHold({ ...one, id: one.problem }))
+        .filter((one) => isOutage(one) && one.isLeftAlone)
         .map(({ id, name, says }) => ({ incident: id, name, says })),
     stepsOf(id) {
       const incident = app.incidents.find(id)

@@ -34,11 +34,7 @@ import * as schemas from './schemas.ts'
 export const problemsOf = (c: Ctx, app: AppContext, object: string): ObjectProblems => ({
   object,
   guest: recoveryOf(app, object),
-  open: app.incidents
-    .active()
-    .filter((i) => i.object === object && !isAccepted(i))
-    // Jarvis takes no next step for a problem that it leaves alone.
-    .map((i) => (app.incidents.isOnHold({ ...i, id: i.problem }) ? { ...i, nextStep: '' } : i)),
+  open: app.incidents.active().filter((i) => i.object === object && !isAccepted(i)),
   approval: (incident) => awaitedApproval(callerIn(c), app, incident),
   repairOf: repairOffers(app),
   leaveAlone: readLeaveAlone(app, callerIn(c), { object }),

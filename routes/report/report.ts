@@ -2,6 +2,7 @@
 
 import { days } from '../../lib/base/clock.ts'
 import type { EventKind } from '../../lib/base/events/types.ts'
+import { isOutage } from '../../lib/base/sentences/problem.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { selectDown } from '../../views/checks/down.ts'
 import { wordsOf } from '../../views/panels/event-sentences.ts'
@@ -41,6 +42,7 @@ export const reportNow = (app: ReportContext): DailyReport => {
   return reportOf({
     snapshot: cluster.snapshot(),
     problems: incidents.problems(),
+    leftAlone: incidents.active().filter((one) => one.isLeftAlone && isOutage(one)),
     downChecks: selectDown(app.checks.list(), app.incidents.isTurnedOff),
     ended: incidents.ended({ endedSince: since, limit: 100 }),
     changes: events

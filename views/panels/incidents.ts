@@ -5,7 +5,12 @@ import { html } from 'hono/html'
 import { isLogLine } from '../../lib/base/mask/log-access.ts'
 import { cut } from '../../lib/base/output/columns.ts'
 import { isClosed, isMerged } from '../../lib/base/sentences/facts.ts'
-import { describeRecovery, endText, titleOf } from '../../lib/base/sentences/incidents.ts'
+import {
+  describeLeftAlone,
+  describeRecovery,
+  endText,
+  titleOf,
+} from '../../lib/base/sentences/incidents.ts'
 import { describeProblem } from '../../lib/base/sentences/problem.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
@@ -98,6 +103,7 @@ const noteOf = (incident: Incident, fix: Fix | undefined): string => {
   if (end) return end.isOneOff ? '' : describeRecovery(incident, end).how
   if (incident.endedAt !== undefined) return ''
   if (isClearing(incident)) return 'It has recovered, and Jarvis watches whether that lasts.'
+  if (incident.isLeftAlone) return `${causeOf(incident)}${describeLeftAlone(incident)}`
   // Its button names the step already.
   const advice = fix?.repair ? (incident.words?.besideButton ?? nextStep) : nextStep
   return `${causeOf(incident)}${advice.trim()}`

@@ -6,7 +6,7 @@
 import { isFresh } from '../../lib/base/clock.ts'
 import { count, dollars, percent, withStop } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
-import { incidentSentence, titleOf } from '../../lib/base/sentences/incidents.ts'
+import { describeLeftAlone, incidentSentence, titleOf } from '../../lib/base/sentences/incidents.ts'
 import { problemSentence, type Told } from '../../lib/base/sentences/problem.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import type { CheckState } from '../../lib/cluster/checks/types.ts'
@@ -26,6 +26,8 @@ export type ReportInput = {
   /** The most urgent first. */
   problems: readonly PresentProblem[]
   downChecks?: readonly CheckState[]
+  /** The outages that a mute keeps out of `problems`. */
+  leftAlone?: readonly Incident[]
   /** Incidents that ended within the last day. */
   ended: readonly Incident[]
   /** Guests and nodes that came, went, moved or were renamed within the last day, as sentences. */
@@ -67,6 +69,7 @@ export type DailyReport = {
 
 /** Longer lists end with one line that names the rest. */
 const MOST_TO_LOOK_AT = 5
+const MOST_LEFT_ALONE = 3
 const MOST_HAPPENED = 4
 const MOST_CHANGES = 5
 const MOST_NAMED = 12
@@ -85,8 +88,13 @@ export const reportOf = (input: ReportInput): DailyReport => {
     : ['state unknown', 'The state of the cluster is unknown.']
   const worst = down.slice(0, 3)
   const unnamed = downChecks.filter(({ check }) => !worst.some((one) => one.name === check.name))
-  const outages = [...worst.map(sentenceOf), describeDown(unnamed)].join(' ').trim()
-  const ofChecks = downChecks.length === 0 ? calm : `${count(downChecks.length, 'check')} down`
+  // The checks that are down are named anyway.
+  const leftAlone = (input.leftAlone ?? []).filter(({ outage }) => !outage?.checks.length)
+  const outages = [...worst.map(sentenceOf), ...leftAloneLines(leftAlone), describeDown(unnamed)]
+    .join(' ')
+    .trim()
+  const ofMuted = leftAlone.length === 0 ? calm : `${count(leftAlone.length, 'outage')} left alone`
+  const ofChecks = downChecks.length === 0 ? ofMuted : `${count(downChecks.length, 'check')} down`
   const state = down.length === 0 ? ofChecks : count(down.length, 'critical problem')
   const look =
     others.length === 0
@@ -113,6 +121,14 @@ export const reportOf = (input: ReportInput): DailyReport => {
     nodes: snapshot.nodes.map(nodeLine),
   }
 }
+
+const leftAloneLines = (incidents: readonly Incident[]): string[] =>
+  linesOf(
+    incidents,
+    MOST_LEFT_ALONE,
+    (one) => `${sentenceOf(one)} ${describeLeftAlone(one)}`,
+    (rest) => `Also left alone: ${rest}`,
+  )
 
 /** A storage that is nearly full has no second problem for its trend. */
 const forecastOf = ({ kind, object }: PresentProblem, { storages }: ClusterSnapshot): string => {

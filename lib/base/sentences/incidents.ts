@@ -29,6 +29,9 @@ export const endText = (cause: EndCause = { is: 'itself' }): string => {
 
 const isPlural = ({ words }: Told): boolean => words?.isPlural === true
 
+export const describeLeftAlone = (told: Told): string =>
+  `Jarvis leaves ${isPlural(told) ? 'them' : 'it'} alone.`
+
 /** An action on the subject itself, or on the unit or container that runs it, says "it". */
 const listOwnNames = (told: Told): string[] =>
   isPlural(told) ? [] : [told.name, told.words?.service ?? told.name]

@@ -3,6 +3,7 @@ import * as assert from 'uvu/assert'
 import { insideOf } from '../../../lab/world/insides.ts'
 import { hours, minutes } from '../../../lib/base/clock.ts'
 import { paths } from '../../../lib/base/urls.ts'
+import { reportNow } from '../../../routes/report/report.ts'
 import { openChecked } from '../../support/checked-stage.ts'
 import { stageSuite } from '../../support/stage.ts'
 
@@ -62,6 +63,21 @@ test('an incident leaves only its application alone, says so on each page, and r
   assert.match(await t.alice.read('/audit?as=json'), 'leave application/')
   await t.stage.skip(hours(1))
   assert.is(t.outages().length, 1)
+})
+
+test('the report and the dashboard say that a crashed guest is left alone', async () => {
+  const t = await openWith([])
+  await t.leave('guest/300')
+  t.stage.scenarios.on('guest-crashed', '300')
+  await t.until(() => t.stage.incidents.active().some(({ kind }) => kind === 'guest.crashed'))
+  const { subject, first } = reportNow(t.stage)
+  assert.match(subject, ': 1 outage left alone')
+  assert.match(first, /^twingate .*crashed\. Jarvis leaves it alone\.$/)
+  const row = (await t.alice.read('/'))
+    .split('<tr')
+    .findLast((one) => /twingate .*crashed/.test(one))
+  assert.match(row, 'Jarvis leaves it alone.')
+  assert.not.match(row.split('</tr>')[0], 'Start')
 })
 
 test('an application that is left alone can be neither joined nor split', async () => {
