@@ -4,6 +4,7 @@
   const BUSY_MS = 10000
   const TOAST_MS = 8000
   const PLACE = 'place of the form'
+  const TICKS = 'ticks of the page'
 
   /** @type {Set<HTMLFormElement>} */
   const unsaved = new Set(document.querySelectorAll('form[data-refused][method="post"]'))
@@ -60,6 +61,23 @@
     withStorage((storage) => storage.setItem(PLACE, JSON.stringify(place)))
   })
   addEventListener('pageshow', () => busy.clear())
+
+  /** @returns {HTMLInputElement[]} */
+  const listBoxes = () => [
+    ...document.querySelectorAll('main form[method="post"] [type="checkbox"]'),
+  ]
+  /** @param {HTMLInputElement} box */
+  const nameBox = ({ form, name, value }) => [form.getAttribute('action'), name, value].join()
+  // A filter or a preview loads the same page again, which must not tick what the reader has left out.
+  addEventListener('submit', ({ target, defaultPrevented }) => {
+    if (defaultPrevented || target.getAttribute('method') === 'post') return
+    const changed = listBoxes().filter((box) => box.checked !== box.defaultChecked)
+    const ticks = Object.fromEntries(changed.map((box) => [nameBox(box), box.checked]))
+    withStorage((storage) => storage.setItem(TICKS, JSON.stringify({ [location.pathname]: ticks })))
+  })
+  const ticks = withStorage((storage) => JSON.parse(storage.getItem(TICKS)))?.[location.pathname]
+  withStorage((storage) => storage.removeItem(TICKS))
+  for (const box of ticks ? listBoxes() : []) box.checked = ticks[nameBox(box)] ?? box.checked
 
   const toasts = document.getElementById('toasts')
   const place = withStorage((storage) => JSON.parse(storage.getItem(PLACE)))

@@ -42,6 +42,19 @@ forms('a success leaves the page where it was', async (t) => {
   await holds(page, 'scrollY > 200')
 })
 
+forms('a filter or a preview keeps the ticks of the other forms', async (t) => {
+  const { page } = await sitDown(t.browser, t.jarvis, paths.guest(302))
+  const box = page.locator('main form[method="post"] [type="checkbox"]').first()
+  const isTicked = await box.evaluate((one) => {
+    one.checked = !one.checked
+    return one.checked
+  })
+  const loaded = page.waitForEvent('load')
+  await page.evaluate(`document.body.appendChild(document.createElement('form')).requestSubmit()`)
+  await loaded
+  assert.is(await box.isChecked(), isTicked)
+})
+
 forms('leaving unsaved text warns', async (t) => {
   const { page } = await sitDown(t.browser, t.jarvis, paths.environmentFile('scratch'))
   await page.locator('.cm-content').click()
