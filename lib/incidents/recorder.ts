@@ -161,6 +161,7 @@ export const createRecorder = (options: Options): Recorder => {
       cause: why ? { is: 'moot', why } : cause,
       lastedMs:
         unseen.has(id) || foundAtStart.has(id) ? undefined : Math.max(0, clock.now() - beganAt),
+      goneAt: clock.now(),
       isBack: isBack(incident),
       isOneOff: kindInfo(incident.kind).isOneOff,
     }

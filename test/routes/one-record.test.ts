@@ -168,6 +168,8 @@ test('a relapse keeps the Undo of the first repair, and has its own time', async
   )
   const { at } = rows.find(({ href }) => href === paths.incident(incident))
   assert.ok(at > stage.jobs.find(job).endedAt)
+  const { end, endedAt } = stage.incidents.find(incident)
+  assert.ok(end.goneAt > stage.jobs.find(job).endedAt && end.goneAt <= endedAt)
   assert.is(rows.filter(({ href }) => href === paths.check('home')).length, 1)
 })
 

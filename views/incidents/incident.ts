@@ -175,10 +175,10 @@ const detailsOf = (m: IncidentPage): Html => {
 }
 
 const factsOf = (m: IncidentPage): string => {
-  const { seenSince, endedAt } = m.incident
+  const { seenSince, endedAt, end } = m.incident
   const since = `since ${whenOf(seenSince, m)}`
   return [
-    endedAt === undefined ? since : `${since} until ${whenOf(endedAt, m)}`,
+    endedAt === undefined ? since : `${since} until ${whenOf(end?.goneAt ?? endedAt, m)}`,
     stateOf(m.incident),
   ]
     .filter(Boolean)

@@ -67,7 +67,7 @@ const headlineOf = (events: readonly EventLine[]): Headline => {
     const earlier = findEarlierAccount(incident, events)
     if (earlier) return { ...asRecorded(earlier), href }
     if (end?.isOneOff) return { text, href, severity: incident.severity, at: seenSince }
-    return { text, href, severity: end ? 'good' : incident.severity }
+    return { text, href, severity: end ? 'good' : incident.severity, at: end?.goneAt }
   }
   const record = recordIn(episode)
   if (!record) return asRecorded(events[0]!)

@@ -89,6 +89,8 @@ export type IncidentEnd = {
   cause: EndCause
   /** From when the problem last came. Unknown if it ended while Jarvis was off. */
   lastedMs?: number | undefined
+  /** When the problem went (ms). Its incident ends only once it has stayed away. */
+  goneAt?: number | undefined
   /** Its object was seen to work. A problem also ends when its object is deleted. */
   isBack?: boolean | undefined
   /** Its services have not been seen with their data yet, so nothing may call it back or resolved. */
