@@ -95,7 +95,7 @@ const moreOf = (conversation: Conversation): Html =>
     required: true,
     autocomplete: 'off',
   })}${button({ text: 'Save' })}</form>
-<form class="for-good" method="post" action="${paths.conversationAction(conversation.id, 'delete')}"><p>This deletes all messages.
+<form class="for-good" method="post" action="${paths.conversationAction(conversation.id, 'delete')}"><p>This deletes all messages, and cancels any order that is planned here.
 Actions stay in the audit log.</p>${button({ text: 'Delete conversation', kind: 'danger' })}</form>
 </div></details>`
 

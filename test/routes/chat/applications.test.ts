@@ -83,6 +83,21 @@ test('an order asks whether it means the application or the guest of the same na
     assert.is(ask(order).call.tool, 'guest_shutdown', order)
 })
 
+test('the wish to cancel an order is not offered as that order', async () => {
+  const { ask } = await openDemo()
+  for (const wish of [
+    'cancel the planned reboot of homeassistant',
+    'call off the restart of immich',
+  ]) {
+    const { call, offers = [] } = ask(wish)
+    assert.equal(
+      [call, offers.filter((one) => /^(restart|reboot)/.test(one))],
+      [undefined, []],
+      wish,
+    )
+  }
+})
+
 test('an order means the application, unless it names a container', async () => {
   const { ask } = await openDemo()
   assert.equal(ask('restart paperless').call, { tool: 'application_restart', args: PAPERLESS })

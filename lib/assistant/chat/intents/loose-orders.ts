@@ -52,7 +52,9 @@ const isNegated = (clause: string, verb: Verb): boolean => {
   return (
     verb !== 'noOnboot' &&
     !/^i do not need .* any ?more/.test(clause) &&
-    /\b(not|never|no need|without|avoid)\b|^no $/.test(clause.slice(0, at))
+    /\b(not|never|no need|without|avoid|cancel|abort|call off|skip)\b|^no $/.test(
+      clause.slice(0, at),
+    )
   )
 }
 
