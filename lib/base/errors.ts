@@ -27,6 +27,7 @@ export type OutcomeCode =
   | 'unanswered' // the approval has expired
   | 'held' // a job has reserved the target
   | 'job-running' // another job still works on the target
+  | 'locked' // a task of Proxmox still holds the guest
   | 'lapsed' // Jarvis was away from the job for too long
   | 'restored' // the database of Jarvis was restored from a backup that was made during the job
   | 'persists' // all steps of a repair have worked, and the problem is still there

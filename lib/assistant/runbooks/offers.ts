@@ -59,6 +59,8 @@ const MOST_AT_ONCE = 4
 const MOST_REFUSALS = 8
 /** The data that a former version needs comes back only with a snapshot or backup. */
 const OF_DATA: readonly (string | undefined)[] = ['moved-data', 'database']
+/** These end by themselves, so they are no reason for a harsher step. */
+const PASSING: readonly (OutcomeCode | undefined)[] = ['held', 'job-running', 'locked']
 
 const isWayBack = (plan: DecidedPlan): boolean =>
   (plan.decision.when === 'click' || plan.isAnnounced === true) &&
@@ -77,14 +79,14 @@ export const createOffers = ({ tools, clock, onChecked, mayFixUnanswered }: Opti
     try {
       const { verdict, whyNot, code } = await tools.dryRun({ ...plan.steps[0]!, caller: PRESSER })
       if (verdict.tier === 'BLACK') return { why: verdict.reason }
-      if (code === 'held' || code === 'job-running') return 'unknown'
+      if (PASSING.includes(code)) return 'unknown'
       return whyNot === undefined ? undefined : { why: whyNot, code }
     } catch (thrown) {
       const error = toAppError(thrown)
       // The click on a restore that lacks room leads to the button that frees it.
       if (error.details?.fullStorage) return undefined
       const isGone = error.kind === 'not-found' || OF_DATA.includes(error.details?.rule)
-      if (!isGone && error.kind !== 'conflict') return 'unknown'
+      if (error.code === 'locked' || (!isGone && error.kind !== 'conflict')) return 'unknown'
       const isOutside = error.details?.rule === 'data-elsewhere'
       return { why: errorText(error), code: error.code, isGone, isOutside }
     }

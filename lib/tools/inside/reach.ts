@@ -1,5 +1,6 @@
 /** Finds a guest or node in which the fixed scripts of a tool can run. */
 
+import { AppError } from '../../base/errors.ts'
 import { maskOutput } from '../../base/mask/file.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { isWindows } from '../../cluster/guest-inventory.ts'
@@ -19,6 +20,13 @@ import { refusal, type ToolContext } from '../define-tool.ts'
 import { findAnsweringNode } from '../find-target.ts'
 import { findGuestSeenBySsh, type GuestTarget, guestTarget } from '../guests/target.ts'
 import type { MachineArgs } from './machine-input.ts'
+
+export const refuseLocked = (label: string): AppError =>
+  new AppError('conflict', `${label} is locked.`, {
+    next: 'Wait until its task has ended.',
+    code: 'locked',
+    details: { rule: 'state' },
+  })
 
 export type ReachedMachine = Pick<GuestTarget, 'label' | 'targets' | 'fingerprint'> & {
   ref: Machine
@@ -45,8 +53,7 @@ export const reachGuest = async (context: ToolContext, vmid: number): Promise<Re
       `Services in ${label} need SSH to ${ref.node}, but no SSH key is configured.`,
       'Connect SSH at /settings/ssh.',
     )
-  if (guest.lock)
-    throw refusal('state', 'conflict', `${label} is locked.`, 'Wait until its task has ended.')
+  if (guest.lock) throw refuseLocked(label)
   if (state !== 'running')
     throw refusal('state', 'conflict', `${label} is ${state === 'other' ? 'not running' : state}.`)
   if (ref.kind === 'qemu' && status && !status.agent)
