@@ -1,6 +1,7 @@
 /** "Check again": repeats the reading behind an incident now, however seldom it is due. */
 import { seconds, sleep } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
+import { isReported } from '../../lib/incidents/diagnosis/record.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { readAgain } from '../../lib/startup/wiring/read-again.ts'
 import { route } from '../http/route.ts'
@@ -9,9 +10,11 @@ import { change, changed, find, nameOf } from './incidents.ts'
 /** A reading that takes longer arrives on the page by itself. */
 const PATIENCE_MS = seconds(10)
 
-const resultOf = ({ phase, endedAt }: Incident, isRead: boolean): string => {
+const resultOf = (incident: Incident, isRead: boolean): string => {
+  const { phase, endedAt } = incident
   if (endedAt !== undefined || phase === 'clearing') return 'the problem is gone'
   if (!isRead) return 'the answer has not arrived yet'
+  if (isReported(incident)) return 'Jarvis still sees no failure'
   return phase === 'uncertain' ? 'there is no data' : 'the problem is still there'
 }
 

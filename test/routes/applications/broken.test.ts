@@ -58,6 +58,16 @@ const openEdited = async () => {
   return { ...scene, text, former, edited }
 }
 
+test('"Check again" claims no failure that only the owner has seen', async () => {
+  const { alice, press, incident } = await openApp(/^home( ?assistant)?$/i)
+  await press('It is broken')
+  await alice.post(paths.incidentAction(incident().id, 'check'))
+  assert.match(
+    await alice.read(paths.incident(incident().id)),
+    'Checked again: Jarvis still sees no failure.',
+  )
+})
+
 test('a change that a start has proved is reverted, and only the owner resolves the incident', async () => {
   const { stage, press, incident, step, text, former, actions, alerts, subjects } =
     await openEdited()
