@@ -39,6 +39,7 @@ import {
   worstSign,
 } from '../incidents/object-problems.ts'
 import type { Html } from '../layout.ts'
+import { historyOf } from '../panels/history.ts'
 import { isFailing } from '../panels/problem-signs.ts'
 import type { EventLine } from '../panels/types.ts'
 import { waitingPanel } from '../updates/list.ts'
@@ -266,8 +267,7 @@ export const eventsPanel = (m: { now: number; timeZone: string; events: EventLin
     at: m.now,
     now: m.now,
     limit: PAGE_LIMIT_MS,
-    count: m.events.length === 0 ? undefined : `the last ${m.events.length}`,
-    body: m.events.length === 0 ? nothing('No events.') : feedOf(m.events, m),
+    body: historyOf(m.events).length === 0 ? nothing('No events.') : feedOf(m.events, m),
   })
 
 const snapshotsPanel = (m: GuestPage) =>

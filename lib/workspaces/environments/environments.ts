@@ -336,7 +336,9 @@ const missing = (name: string, all: Environment[]): never => {
   const names = all.map((e) => e.name)
   const meant = nearest(name, names)
   const known =
-    names.length > 0 ? `Environments: ${names.join(', ')}.` : 'None has been created yet.'
+    names.length > 0
+      ? `Environments: ${names.join(', ')}.`
+      : 'There are no environments at present.'
   throw new AppError('not-found', `There is no environment ${name}.`, {
     next: meant ? `Did you mean ${meant}?` : known,
   })
