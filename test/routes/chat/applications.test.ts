@@ -83,17 +83,17 @@ test('an order asks whether it means the application or the guest of the same na
     assert.is(ask(order).call.tool, 'guest_shutdown', order)
 })
 
-test('the wish to cancel an order is not offered as that order', async () => {
+test('a request to cancel an order is not offered as that order', async () => {
   const { ask } = await openDemo()
-  for (const wish of [
+  for (const message of [
     'cancel the planned reboot of homeassistant',
     'call off the restart of immich',
   ]) {
-    const { call, offers = [] } = ask(wish)
+    const { call, offers = [] } = ask(message)
     assert.equal(
       [call, offers.filter((one) => /^(restart|reboot)/.test(one))],
       [undefined, []],
-      wish,
+      message,
     )
   }
 })
